@@ -51,7 +51,7 @@ def execute(plan: plans.Plan, simulator: str, files: pathlib.Path) -> Run:
 
 
 def shrink(run: Run, simulator: str, files: pathlib.Path) -> Run:
-    """Drops all faults, and then each fault, kind of data and step in turn, as long as the same rule is broken."""
+    """Lets the simulator drop faults, then drops each kind of data and step, as long as the same rule is broken."""
     rule = run.violations[0].rule
 
     def attempt(name: str, parts: list[object]) -> None:
@@ -61,8 +61,9 @@ def shrink(run: Run, simulator: str, files: pathlib.Path) -> Run:
             if any(violation.rule == rule for violation in smaller.violations):
                 run = smaller
 
-    attempt("faults", [])
-    for name in ("kinds", "steps", "faults"):
+    if run.plan["timeline"]:
+        attempt("timeline", [*simulation.needed_faults(run.plan, rule, simulator, files)])
+    for name in ("kinds", "steps"):
         for part in reversed(run.plan[name]):
             if name != "steps" or part["do"] != "upgrade":
                 attempt(name, [other for other in run.plan[name] if other is not part])
@@ -91,8 +92,7 @@ def report(run: Run, options: argparse.Namespace) -> None:
         elif event["event"] == "discard" and steps:
             steps[-1] += f" {event['node']}" + ("" if event["careful"] else " (careless)")
     print("  steps:", ", ".join(steps))
-    faults = [f"{fault['at']:.0f}s {simulation.action(fault)}" for fault in run.plan["faults"]]
-    print("  faults:", ", ".join(faults) or "none")
+    print("  faults:", ", ".join(run.plan["timeline"]) or "none")
     words = ["--plan", str(options.out / f"{seed}.json")] if options.shrink or options.plan else ["--seeds", str(seed)]
     words += ["--simulator", options.simulator, "--node", options.node]
     words += ["--old", options.old] if options.old else []
@@ -140,6 +140,7 @@ def main() -> int:
         simulation.prepare(files, options.node, options.old)
 
         def job(plan: plans.Plan) -> Run:
+            plan = plan if options.plan else simulation.with_faults(plan, options.simulator, files)
             run = execute(plan, options.simulator, files)
             return shrink(run, options.simulator, files) if run.violations and options.shrink else run
 

@@ -1,8 +1,9 @@
-"""Generates the plan of one run from a seed: a cluster, an operator's steps, and faults at fixed times.
+"""Generates the plan of one run from a seed: a cluster, an operator's steps, and the rounds of faults.
 
-Each seed enables only some kinds of data, steps and faults (Groce et al., "Swarm testing", ISSTA 2012).
+Each seed enables only some kinds of data and steps (Groce et al., "Swarm testing", ISSTA 2012).
 """
 
+import math
 import random
 from typing import Any
 
@@ -30,7 +31,6 @@ HARMFUL = {"empty": 5, "roll-back": 4, "corrupt": 2, "leave": 4, "remove": 3, "r
 # The steps in which a new node may join.
 ARRIVALS = {"join", "watch-newcomer", "leave", "remove", "revoke", "recover", "replace-creator", "cut-departure"}
 ARRIVALS |= {"leave-beside-failure"}
-FAULTS = ["power", "blackout", "kill", "isolate", "halves", "loss", "resets", "freeze", "disk-full", "failed-fsync"]
 # About the virtual time that a step takes, so that the faults fall among the steps.
 SECONDS_PER_STEP = 1.5
 
@@ -64,7 +64,7 @@ def generate(seed: int, has_old: bool = False) -> Plan:
         "bandwidth": rng.choice([0, 0, 0, 1024]),
         # The DHT's quota in bytes, or 0 for the default.
         "quota": 0,
-        "short_transfers": [rng.randint(1, size)] if rng.random() < 0.25 else [],
+        "timeline": [f'at 0s fault "short transfers" on n{rng.randint(1, size)}'] if rng.random() < 0.25 else [],
     }
     steps = theme(rng, plan)
     if "roll-back" in (actions := [step["do"] for step in steps]):
@@ -74,9 +74,12 @@ def generate(seed: int, has_old: bool = False) -> Plan:
     plan["hosts"] = size + min(2, sum(action in ARRIVALS for action in actions))
     # These take a Byzantine voter out, or may end in a recovery.
     plan["hosts"] = max(plan["hosts"], size + (is_bft or not plan["careful"]))
-    plan.setdefault("faults", faults(rng, plan) if rng.random() < (0.9 if theme is mixed else 0.35) else [])
+    has_faults = rng.random() < (0.9 if theme is mixed else 0.35)
     # Whether the clients are web pages of another origin.
     plan["has_origin"] = rng.random() < 0.03
+    plan["until"] = SECONDS_PER_STEP * len(plan["steps"]) + 4
+    # A round of 9 s allows a fault of 8 s, the longest for which the operator's patience is meant.
+    plan.setdefault("rounds", math.ceil((plan["until"] - 2.5) / rng.choice([3, 4, 9])) if has_faults else 0)
     return plan
 
 
@@ -154,8 +157,8 @@ def ambush(rng: random.Random, plan: Plan) -> list[Step]:
         plan |= {"quota": 1 << 20, "bandwidth": 256, "kinds": ["dht"], "options": [], "max_peers": rng.choice([0, 4])}
     elif action == "stop-failing":
         # Late enough for the steps before it.
-        fault = {"kind": rng.choice(["failed-fsync", "disk-full"]), "host": rng.randint(1, plan["size"]), "at": 7}
-        plan["faults"] = [fault | {"for": 3}]
+        fault = f"at 7s {rng.choice(['failed fsync', 'disk full'])} on n{rng.randint(1, plan['size'])} for 3s"
+        plan |= {"timeline": [*plan["timeline"], fault], "rounds": 0}
         if "learners" in plan["options"]:
             plan |= {"latency": 8, "bandwidth": 0}
             return [make_step(rng, "leave-beside-failure", True)]
@@ -190,19 +193,6 @@ def upgrade(rng: random.Random, plan: Plan) -> list[Step]:
     for _ in range(plan["old"]):
         actions += ["upgrade", "write", rng.choice(["restart", "pause", "sync"])]
     return [make_step(rng, action, True) for action in actions]
-
-
-def faults(rng: random.Random, plan: Plan) -> list[dict[str, Any]]:
-    """Returns faults that do not overlap, in the order of their times. None of them may lose synced data."""
-    kinds = subset(rng, dict.fromkeys(FAULTS, 0.25) | {"blackout": 0.4})
-    result = []
-    time = 2.0
-    while (time := time + rng.uniform(0.5, 5)) < SECONDS_PER_STEP * len(plan["steps"]) + 4:
-        length = rng.choices([0.3, 1, 3, 8], [6, 6, 3, 1])[0]
-        host = rng.randint(1, plan["size"])
-        result.append({"kind": rng.choice(kinds), "host": host, "at": round(time, 3), "for": length})
-        time += length
-    return result
 
 
 def describe(plan: Plan) -> str:

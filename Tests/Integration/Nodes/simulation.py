@@ -8,24 +8,20 @@ import py_compile
 import re
 import shutil
 import subprocess
-import tempfile
 from dataclasses import dataclass
 from typing import Any
 
 from plan import Plan
 
-ACTIONS = {
-    "power": "crash n{host} losing unsynced",
-    "blackout": "crash all losing unsynced",
-    "kill": "crash n{host}",
-    "isolate": "isolate n{host}",
-    "halves": "partition halves",
-    "loss": "loss 20% on n{host}",
-    "resets": 'fault "connections break" on n{host}',
-    "freeze": "pause n{host}",
-    "disk-full": "disk full on n{host}",
-    "failed-fsync": "failed fsync on n{host}",
-}
+# The oracle relies on faults that neither overlap nor lose synced data. Offers add faults that would be rare.
+FAULT_MODEL = """
+fault-model
+  survives kills, power-failures, pauses, partitions, loss, broken-connections, disks
+  offer crash all losing unsynced
+  offer disk full on random 1 of n1..n{size}
+  offer failed fsync on random 1 of n1..n{size}
+  rounds {rounds}  faults-per-round 1  from 2.5s  until {until}s
+"""
 
 # The operator stops every node when it is done, so the rest of the duration costs nothing.
 SCENARIO = """\
@@ -61,6 +57,8 @@ class Result:
 def prepare(files: pathlib.Path, node: str, old: str | None) -> None:
     """Fills the folder that hosts see as $MESH_FILES. They have a /tmp of their own, so links would not do."""
     shutil.copytree(pathlib.Path(__file__).parent / "hosts", files / "hosts")
+    for name in ("oracle.py", "reports.py"):
+        shutil.copy(pathlib.Path(__file__).parent / name, files / "hosts")
     compileall.compile_dir(files / "hosts", quiet=1, invalidation_mode=py_compile.PycInvalidationMode.UNCHECKED_HASH)
     (files / "plans").mkdir()
     shutil.copy(node, files / "mesh")
@@ -68,34 +66,66 @@ def prepare(files: pathlib.Path, node: str, old: str | None) -> None:
         shutil.copy(old, files / "old-mesh")
 
 
-def action(fault: dict[str, Any]) -> str:
-    return f"{ACTIONS[fault['kind']].format(**fault)} for {round(fault['for'] * 1000)}ms"
-
-
 def scenario(plan: Plan, files: pathlib.Path, name: str) -> str:
-    lines = [f'  at 0s  fault "short transfers" on n{host}\n' for host in plan["short_transfers"]]
-    lines += [f"  at {round(fault['at'] * 1000)}ms  {action(fault)}\n" for fault in plan["faults"]]
     details = {
         "variables": "SWIFT_BACKTRACE=enable=no" + (f" MESH_BUG={plan['mutant']}" if plan.get("mutant") else ""),
         "shortest": 200 * plan["latency"],
         "limit": f"  bandwidth {plan['bandwidth']}KiB/s" if plan["bandwidth"] else "",
     }
     text = SCENARIO.format(files=files, name=name, **details, **plan)
-    return text + ("\ntimeline\n" + "".join(lines) if lines else "")
+    return text + ("\n  ".join(["\ntimeline", *plan["timeline"]]) if plan["timeline"] else "")
+
+
+def invoke(command: list[str], plan: Plan, files: pathlib.Path, model: str = "") -> tuple[int, str]:
+    """Runs a command of the simulator on the scenario of a plan, and returns its status and output."""
+    path = files / "plans" / f"{plan['seed']:010}.json"
+    path.write_text(json.dumps(plan))
+    (file := path.with_suffix(".mesh")).write_text(scenario(plan, files, path.name) + model)
+    # Hosts inherit some variables, and a run repeats only with the same ones.
+    environment = {"PATH": "/usr/bin:/bin", "HOME": "/", "LD_LIBRARY_PATH": os.environ.get("LD_LIBRARY_PATH", "")}
+    command = [*command, str(file), "--seeds" if model else "--seed", str(plan["seed"])]
+    done = subprocess.run(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+    return done.returncode, done.stdout.decode(errors="replace")
+
+
+def timeline(output: str) -> list[str]:
+    """Returns the faults of a scenario that the simulator has printed."""
+    return [" ".join(line.split()) for line in re.findall(r"^  at \d.*", output, re.M) if "heal" not in line]
+
+
+def with_faults(plan: Plan, simulator: str, files: pathlib.Path) -> Plan:
+    """Adds generated faults. They aim at no points, because the operator must know their times in advance."""
+    lines = plan["timeline"]
+    if plan["rounds"]:
+        command = [simulator, "fuzz", "--effective", "--explore", "once"]
+        status, output = invoke(command, plan | {"hosts": plan["size"]}, files, FAULT_MODEL.format(**plan))
+        if status or len(lines := timeline(output)) != len(plan["timeline"]) + plan["rounds"]:
+            raise RuntimeError(f"expected one fault in each round: {output}")
+    return plan | {"timeline": lines, "faults": [fault(line) for line in lines if "short transfers" not in line]}
+
+
+def fault(line: str) -> dict[str, Any]:
+    """Returns what the operator knows of a fault; the host is the first that it names, or 0."""
+    times = re.findall(r"\b(?:at|for) ([\d.]+)(m?)s\b", line)
+    start, length = (float(number) / (1000 if milli else 1) for number, milli in times)
+    host = re.search(r"\bn(\d+)", line)
+    return {"at": start, "for": length, "host": int(host[1]) if host else 0, "cuts_power": "losing unsynced" in line}
+
+
+def needed_faults(plan: Plan, rule: str, simulator: str, files: pathlib.Path) -> list[str]:
+    """Returns the lines that `mesh shrink` keeps. Its later passes would move faults without telling the operator."""
+    # Enough runs to try each block of faults, down to single ones.
+    command = [simulator, "shrink", "--budget", str(2 * len(plan["timeline"]) + 2)]
+    status, output = invoke(command, plan | {"asserts": rule}, files)
+    if status:
+        print(f"seed {plan['seed']} keeps all its faults: {output}")
+    times = [line.split()[1] for line in (plan["timeline"] if status else timeline(output))]
+    return [line for line in plan["timeline"] if line.split()[1] in times]
 
 
 def simulate(plan: Plan, simulator: str, files: pathlib.Path) -> Result:
-    name = f"{plan['seed']:010}.json"
-    (files / "plans" / name).write_text(json.dumps(plan))
-    with tempfile.NamedTemporaryFile("w", suffix=".mesh") as file:
-        file.write(scenario(plan, files, name))
-        file.flush()
-        # Hosts inherit some variables, and a run repeats only with the same ones.
-        environment = {"PATH": "/usr/bin:/bin", "HOME": "/", "LD_LIBRARY_PATH": os.environ.get("LD_LIBRARY_PATH", "")}
-        command = [simulator, "replay", file.name, "--seed", str(plan["seed"]), "--output"]
-        done = subprocess.run(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
-    output = done.stdout.decode(errors="replace")
+    status, output = invoke([simulator, "replay", "--output"], plan, files)
     events = [json.loads(line) for line in re.findall(r"^[\d.]+s c1 \| journal (.*)$", output, re.M)]
     # The scenario has no expectation of its own, so the simulator's best verdict is "unknown", with status 3.
     verdict = [line for line in output.splitlines() if not re.match(r"[\d.]+s \w+ \|", line)]
-    return Result(events, output, "" if done.returncode in (0, 3) else "\n".join(verdict) or str(done.returncode))
+    return Result(events, output, "" if status in (0, 3) else "\n".join(verdict) or str(status))

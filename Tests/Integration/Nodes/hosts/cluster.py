@@ -86,9 +86,7 @@ class Cluster:
         self.was_careless = False
         self.checkpoint_author = ""
         self.last_departure = -math.inf
-        for fault in plan["faults"]:
-            for host in {"power": [fault["host"]], "blackout": range(1, plan["hosts"] + 1)}.get(fault["kind"], []):
-                power_failures.setdefault(host, []).append(fault["at"])
+        power_failures.extend((fault["host"], fault["at"]) for fault in plan["faults"] if fault["cuts_power"])
 
     @property
     def running(self) -> list[Node]:

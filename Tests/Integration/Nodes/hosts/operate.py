@@ -1,6 +1,7 @@
-"""The operator: carries out the steps of a plan, and audits the cluster at the end. It judges nothing."""
+"""The operator: carries out the steps of a plan, and audits the cluster at the end."""
 
 import json
+import os
 import random
 import sys
 import time
@@ -13,7 +14,7 @@ from channels import OPEN
 from clients import Clients
 from cluster import Cluster, Node, Stuck
 from waiting import insist, leaderless, unhealthy, unlinked, unready, unsafe, unsettled, wait
-from wire import ask, now, record, shell
+from wire import ask, journal, now, record, shell
 
 # The bytes at the end of a channel's log that hold about two signed batches.
 LAST_RECORDS = 500
@@ -428,3 +429,10 @@ if __name__ == "__main__":
     finally:
         for host in range(1, operator.cluster.plan["hosts"] + 1):
             ask(host, "stop_all")
+    # `mesh shrink` needs the verdict inside the run.
+    if rule := operator.cluster.plan.get("asserts"):
+        from oracle import Oracle
+
+        holds = all(violation.rule != rule for violation in Oracle([json.loads(line) for line in journal]).judge())
+        with open(os.environ["ANTITHESIS_SDK_LOCAL_OUTPUT"], "a") as file:
+            print(json.dumps({"antithesis_assert": {"message": rule, "condition": holds}}), file=file)

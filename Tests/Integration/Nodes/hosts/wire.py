@@ -12,9 +12,9 @@ from agent import PORT
 # The date at which every simulation starts.
 EPOCH = 1_600_000_000
 journal_lock = threading.Lock()
-journal_length = 0
-# When each host loses power. No answer can come after that, and waiting for one would test nothing.
-power_failures: dict[int, list[float]] = {}
+journal: list[str] = []
+# Which host loses power, or 0 for all, and when. No answer can come after that, so waiting would test nothing.
+power_failures: list[tuple[int, float]] = []
 
 
 class Response(NamedTuple):
@@ -35,14 +35,13 @@ def now() -> float:
 
 
 def position() -> int:
-    return journal_length
+    return len(journal)
 
 
 def record(event: str, **fields: Any) -> None:
-    global journal_length
     with journal_lock:
-        print("journal " + json.dumps({"event": event, "time": round(now(), 3), **fields}) + "\n", end="")
-        journal_length += 1
+        journal.append(json.dumps({"event": event, "time": round(now(), 3), **fields}))
+        print(f"journal {journal[-1]}\n", end="")
 
 
 def exchange(host: int, port: int, request: bytes, timeout: float) -> bytes | None:
@@ -51,7 +50,7 @@ def exchange(host: int, port: int, request: bytes, timeout: float) -> bytes | No
         connection.settimeout(1.5)
         if connection.connect_ex((f"10.0.0.{host}", port)):
             return None
-        remaining = [start - now() for start in power_failures.get(host, [])]
+        remaining = [start - now() for victim, start in power_failures if victim in (0, host)]
         connection.settimeout(min([timeout, *(seconds + 0.1 for seconds in remaining if seconds > 0)]))
         try:
             connection.sendall(request)
