@@ -78,7 +78,7 @@ def generate(seed: int, has_old: bool = False) -> Plan:
     # Whether the clients are web pages of another origin.
     plan["has_origin"] = rng.random() < 0.03
     plan["until"] = SECONDS_PER_STEP * len(plan["steps"]) + 4
-    # A round of 9 s allows a fault of 8 s, the longest for which the operator's patience is meant.
+    # A round of 9 s allows a fault of 8 s, the longest that the operator's timeouts allow for.
     plan.setdefault("rounds", math.ceil((plan["until"] - 2.5) / rng.choice([3, 4, 9])) if has_faults else 0)
     return plan
 

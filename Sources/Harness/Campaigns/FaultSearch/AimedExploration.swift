@@ -81,7 +81,7 @@ package struct AimedExploration<Tested: Subject>: Sendable {
             if let variation = variationAtNewPoint() { return variation }
             let base: Scenario = first.withModelInPlaceOfFaults(without: omitted)
             calm = calm ?? CalmRun(of: Tested.self, base, seed: seed, shouldStop: shouldStop)
-            generator = FaultGenerator(base, calm: calm, seed: UInt64(draws.number(0...1 << 48)))
+            generator = FaultGenerator(base, calm: calm, seed: draws.next())
             return generator?.generateDenseFaults(quietTime: first.healingTime.map { Milliseconds(first.end) - $0 })
         case .addingFaults(let omitted):
             guard branches.count <= 4, let end = first.healingTime else { return nil }
@@ -115,7 +115,7 @@ package struct AimedExploration<Tested: Subject>: Sendable {
         var base: Scenario = parent
         base.selectFaults([.powerFailures, .partitions, .pauses], without: omitted)
         base.faults?.faultsPerRound = 1
-        var generator: FaultGenerator = FaultGenerator(base, calm: nil, seed: UInt64(draws.number(0...1 << 48)))
+        var generator: FaultGenerator = FaultGenerator(base, calm: nil, seed: draws.next())
         generator.window = 0...end
         generator.timeout = 150
         generator.chooseSources()

@@ -55,7 +55,7 @@ extension FaultGenerator {
             }
             let victim: Scenario.Target = .node(nodes[(first + offset) % nodes.count])
             let strike: Strike = Strike(time: 0, length: draws.magnitude(1, timeout / 8), victim: victim, aim: aim)
-            add(draws.one(of: crashSources), strike, until: window.lowerBound + timeout / 8)
+            add(draws.one(of: crashSources), strike, until: window.lowerBound)
         }
     }
 

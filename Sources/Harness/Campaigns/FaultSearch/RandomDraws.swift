@@ -7,9 +7,13 @@ struct RandomDraws: Sendable {
 
     init(seed: UInt64) { bits = Random(seed: seed).bits(.generatedFaults) }
 
-    mutating func number(_ range: ClosedRange<Int>) -> Int {
+    mutating func next() -> UInt64 {
         count += 1
-        return range.lowerBound + Int(Random.number(below: UInt64(range.count), from: Random.further(bits, count)))
+        return Random.further(bits, count)
+    }
+
+    mutating func number(_ range: ClosedRange<Int>) -> Int {
+        range.lowerBound + Int(Random.number(below: UInt64(range.count), from: next()))
     }
 
     mutating func chance(_ percent: Int) -> Bool { number(0...99) < percent }
