@@ -17,7 +17,7 @@ extension FaultGenerator {
         chooseSources()
         if !sources.isEmpty {
             if draws.chance(30) { addFaultsOfFirstStart() }
-            addFailovers(calm)
+            if nodes.count > 2, allows(.partitions), draws.chance(30) { addRivalry(calm) } else { addFailovers(calm) }
             if draws.chance(60) { addRepeatedFault(among: calm.survey.entries) }
         }
         addEnding(quietTime: quietTime)
@@ -118,11 +118,15 @@ extension FaultGenerator {
         guard var line = lines(of: draws.one(of: sources), strike).first else { return }
         let length: Milliseconds = Milliseconds(line.lasting?.length.value ?? .zero)
         let period: Milliseconds = length / 2 + draws.magnitude(timeout / 4, timeout * 3)
-        line.trigger = .every(
+        line.trigger = repetition(every: period)
+        add(line)
+    }
+
+    func repetition(every period: Milliseconds) -> Scenario.Trigger {
+        .every(
             Scenario.Repetition(
                 every: Scenario.JitteredInterval(period.setting, isApproximate: true), from: window.lowerBound.setting,
                 until: (window.upperBound - 1).setting))
-        add(line)
     }
 
     /// Lets messages take a good part of a timeout, and repeats, delays or loses some kinds of message.
@@ -148,7 +152,7 @@ extension FaultGenerator {
             scenario.workloads[index].rate = .fixed(Scenario.Rate(millihertz: Int64(perSecond) * 1_000))
             if workload.until != nil { scenario.workloads[index].until = (window.upperBound + timeout).setting }
             guard workload.kind == .kv else { continue }
-            if calm?.hasLeaders == true { scenario.workloads[index].target = draws.chance(50) ? .leader : nil }
+            if calm?.hasLeaders == true { scenario.workloads[index].target = draws.chance(40) ? .leader : nil }
             scenario.workloads[index].clients = .fixed(16)
             scenario.workloads[index].keys = Scenario.Keys(count: .fixed(draws.one(of: [1, 3, 3, 8, 8, 20])))
         }
