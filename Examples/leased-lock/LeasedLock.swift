@@ -99,6 +99,7 @@ struct LeasedLock: StateMachine {
     private mutating func write(_ token: UInt64, _ outbox: inout Effects) {
         outbox.sometimes(token < lastToken, "a write arrives after its lease")
         if settings.isFenced && token < lastToken { return }
+        if token > lastToken { outbox.persist(token) }
         lastToken = max(lastToken, token)
         outbox.output(token)
     }
