@@ -67,5 +67,5 @@ class KnownFailureTests(MeshTest):
             [ -e lock ] && exit 1; : > lock; sync
             for _ in 1 2 3 4 5 6 7 8; do old=$(date +%s); sleep 1; [ $(($(date +%s) - old)) -lt 3 ] || exit 1; done
         """
-        self.shell(script, "")
+        self.shell(script, "fault-model survives kills, pauses")
         self.assertIn("also fails without", self.fuzz(seeds="1+24", budget=12, status=1))

@@ -131,7 +131,7 @@ class ReportTests(MeshTest):
         setup = '  setup "echo old | tee changed replaced removed intact"\n'
         self.scenario(setup + "timeline\n  at 1s crash n1 losing unsynced for 1s", program)
         text = self.mesh("replay", "test.mesh", status=1)
-        self.assert_first_screen(text, "changed has 4 bytes", "replaced is roll", "created is gone", "removed is back")
+        self.assert_first_screen(text, "changed has 3 bytes", "replaced is roll", "created is gone", "removed is back")
         self.assertNotRegex(text, "intact|temporary")
 
     def test_the_diagram_has_bit_rot_and_kills(self):

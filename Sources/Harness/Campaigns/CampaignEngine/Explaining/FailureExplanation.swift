@@ -131,7 +131,10 @@ package struct FailureExplanation: Sendable {
             return times.map { max(entry.time - $0, $0 - (until ?? end), .zero) }.min() ?? end - entry.time
         }
         var room = Self.fileLimit
-        let nearest = faults.indices.sorted { distances[$0] < distances[$1] }.prefix(Self.faultLimit).map { index in
+        let order: [Int] = faults.indices.sorted { distances[$0] < distances[$1] }
+        // Every piece of evidence has its leader, and more than two of those would crowd out the faults.
+        let spare: [Int] = Array(order.filter { faults[$0].entry.kind == .leader }.dropFirst(2))
+        let nearest = (order.filter { !spare.contains($0) } + spare).prefix(Self.faultLimit).map { index in
             let limit = min(room, Self.fileLimit - 2)
             room -= min(faults[index].files.count, limit)
             return (index: index, rows: Self.rows(of: faults[index], fileLimit: limit))
