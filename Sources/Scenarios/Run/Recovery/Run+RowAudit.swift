@@ -139,8 +139,10 @@ extension BasicRun {
         for workload in [nil] + scenario.workloads.indices.map({ Optional($0) }) {
             guard let ledger = ledger(of: workload) else { continue }
             let nodes: [NodeID] = auditedNodes(of: workload)
+            // A key cannot be served unless it is asked for, even if all nodes of its workload were Byzantine once.
+            let asked: [NodeID] = nodes.isEmpty ? auditedNodes(of: workload, includesByzantine: true) : nodes
             for track in ledger.individualTracks where knowsClients || track.part.scope != .client {
-                let row = RowAudit.Row(workload: workload, part: track.part, nodes: nodes)
+                let row = RowAudit.Row(workload: workload, part: track.part, nodes: asked)
                 guard isOpen(row), workload != nil || storeProbe(for: track.part) != nil else { continue }
                 if track.part.scope != .node || nodes.contains(where: { $0.number == track.part.number }) {
                     rows.append(row)
@@ -151,10 +153,11 @@ extension BasicRun {
     }
 
     /// The honest nodes that the clients of a ledger ask.
-    func auditedNodes(of workload: Int?) -> [NodeID] {
+    func auditedNodes(of workload: Int?, includesByzantine: Bool = false) -> [NodeID] {
         var nodes: [NodeID] = []
         for index in scenario.workloads.indices where workload.map({ $0 == index }) ?? workloads[index].awaitsAnswers {
-            for node in nodesToProbe(for: index) where !recorder.assertions.exemptNodes.contains(node) {
+            for node in nodesToProbe(for: index)
+            where includesByzantine || !observers.recorder.assertions.exemptNodes.contains(node) {
                 nodes.insertInOrder(node)
             }
         }
