@@ -65,7 +65,8 @@ class AimedFaultTests(MeshTest):
             """
         for side, content in [("before", ""), ("after", "entry")]:
             line = f'at 0s crash n1 {side} sync of "log" losing unsynced for 1s'
-            self.scenario(f'setup "touch log"\ndisk fsync 50ms\ntimeline {line}\nexpect always process-crashes', program)
+            body = f'setup "touch log"\ndisk fsync 50ms\ntimeline {line}\nexpect always process-crashes'
+            self.scenario(body, program)
             self.assertEqual(self.lines()[:3], ["''", "acknowledged", repr(content)])
 
     def test_a_printed_line_triggers_an_action(self):
