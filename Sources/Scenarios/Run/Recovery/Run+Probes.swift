@@ -81,7 +81,7 @@ extension BasicRun {
         let index = probe.workload
         guard !waitsForReads(index) else { return }
         var nodes: [NodeID] = nodesToProbe(for: index)
-        // The probe stands for all workloads, and its own may be pinned to a standby. The audit judges each node.
+        // The probe stands for all workloads, and its own may be pinned to a standby. The audit checks each node.
         if let phase = recovery, workloads[index].awaitsAnswers, now > phase.start + phase.limit / 4 {
             for node in auditedNodes(of: nil) where !nodes.contains(node) { nodes.append(node) }
         }

@@ -32,7 +32,7 @@ extension ClientDriver {
     /// Lets a client give up once all its nodes have failed it; sooner if others serve, as its own may be standbys.
     mutating func dropInterimGoals(of index: Int, at now: Instant) {
         guard let audit, clients[index].failures >= Set(clients[index].goals.map(\.node)).count else { return }
-        let patience: Interval = audit.observations.isEmpty ? audit.request.limit : audit.request.limit / 4
-        if now >= audit.lastProgress + patience { clients[index].goals = [] }
+        let waitLimit: Interval = audit.observations.isEmpty ? audit.request.limit : audit.request.limit / 4
+        if now >= audit.lastProgress + waitLimit { clients[index].goals = [] }
     }
 }
