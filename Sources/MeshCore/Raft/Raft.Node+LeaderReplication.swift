@@ -117,6 +117,7 @@ extension Raft.Node {
         if settings.checkQuorum && round > quorumRound() + timeoutRounds && !isQuorumDelayedByLoad() {
             return becomeFollower(term: term, votedFor: votedFor, leader: nil, &outbox)
         }
+        finishReadRoundIfConfirmed(&outbox)
         if settings.quiesceAfter > 0 && tryQuiesce(&outbox) { return }
         outbox.setTimer(.heartbeat, at: now + settings.heartbeatInterval)
         startLeaseTimer(&outbox)

@@ -71,6 +71,11 @@ extension Raft.Node {
         #endif
         guard answered > peers[position].ackedRead, answered <= readRound else { return }
         peers[position].ackedRead = answered
+        finishReadRoundIfConfirmed(&outbox)
+    }
+
+    /// A change of the voters can complete a quorum without a new reply, so each heartbeat checks that too.
+    mutating func finishReadRoundIfConfirmed(_ outbox: inout Effects) {
         if reads.inRound > 0 && quorumRead() >= readRound { finishReadRound(&outbox) }
     }
 

@@ -9,7 +9,7 @@ public enum Recording {
     ///
     /// It increases whenever a message, a setting, the format itself or a machine's reaction to an input changes.
     /// Recordings of earlier versions stay readable; a replay reports where a machine reacts differently.
-    public static var version: UInt32 { 4 }
+    public static var version: UInt32 { 5 }
 
     /// The released commit whose machines behave as in recordings of a version; `nil` for the current version.
     public static func commit(of version: UInt32) -> StaticString? {
@@ -17,6 +17,7 @@ public enum Recording {
         case 1: "c5b3f83"
         case 2: "57d61206"
         case 3: "544575bd"
+        case 4: "cc8c436f"
         default: nil
         }
     }
