@@ -91,7 +91,8 @@ class Channels:
             self.channels.append(channel)
             if self.create_request(channel, node).status == 200:
                 channel.members.append(node)
-                for other in rng.sample(self.cluster.members, min(3, len(self.cluster.members))):
+                count = rng.randint(0, 2) if "small-groups" in self.cluster.plan["options"] else 3
+                for other in rng.sample(self.cluster.members, min(count, len(self.cluster.members))):
                     self.change_role(channel, other)
 
     def is_settled(self) -> bool:
@@ -170,7 +171,7 @@ class Channels:
             copies[node.name], error = self.entries(channel, node)
             if error:
                 record("note", text=f"{node.name} cannot read {channel.name}: {error}")
-        record("channel", kind=self.kind, scope=channel.name, copies=copies)
+        record("channel", kind=self.kind, scope=channel.name, copies=copies, holders=len(holders))
 
     def add_copies(self, complaint: str) -> bool:
         has_added = False
