@@ -8,12 +8,13 @@ from wire import now, record, shell
 
 # The first and the longest pause between two polls, in seconds. Asking all nodes costs about as much processor time
 # as a second of idling, so the operator is quick only where it acts on the first yes.
+Pauses = tuple[float, float]
 RELAXED = (0.5, 4)
 EAGER = (0.15, 4)
 PROBING = (0.15, 0.4)
 
 
-def wait(cluster: Cluster, obstacle: Callable[[], str], patience: float = 0, pauses: tuple[float, float] = EAGER) -> str:
+def wait(cluster: Cluster, obstacle: Callable[[], str], patience: float = 0, pauses: Pauses = EAGER) -> str:
     """Polls ever more rarely until there is no obstacle, and returns the last one if it outlasts the patience."""
     patience = patience or cluster.patience
     deadline, pause = cluster.calm_from(patience) + patience, pauses[0]
@@ -26,7 +27,7 @@ def wait(cluster: Cluster, obstacle: Callable[[], str], patience: float = 0, pau
         pause = min(1.4 * pause, pauses[1])
 
 
-def insist(cluster: Cluster, obstacle: Callable[[], str], pauses: tuple[float, float] = RELAXED) -> None:
+def insist(cluster: Cluster, obstacle: Callable[[], str], pauses: Pauses = RELAXED) -> None:
     if reason := wait(cluster, obstacle, pauses=pauses):
         raise Stuck(reason)
 
