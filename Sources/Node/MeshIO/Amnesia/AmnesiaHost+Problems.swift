@@ -28,7 +28,10 @@ extension AmnesiaHost {
     func publish(_ notice: AmnesiaGuard.Notice) {
         let text = text(of: notice)
         switch notice {
-        case .logLost: problems.raise(.logLost, text)
+        case .logLost:
+            problems.raise(.logLost, text)
+            // A disk that fails here fails the log's next write too, and the next start notices the loss again.
+            try? RefillMarker(in: folder).create()
         case .unrepairable:
             if problems.current.contains(where: { $0.kind == .logLost }) { problems.raise(.logLost, text) }
         case .repaired: problems.clear(.logLost)

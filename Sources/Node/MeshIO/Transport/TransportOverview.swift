@@ -12,6 +12,8 @@ public struct TransportOverview: Sendable {
         let lastFailure: String?
         /// `nil` without a link.
         let supportsClosedChannels: Bool?
+        /// Whether the link is to a release that may ignore a ``PeerQuery``.
+        package var mayIgnoreQueries: Bool = false
         var usesWebRTC: Bool = false
     }
 

@@ -16,6 +16,9 @@ package struct RollCall: Equatable, Sendable {
 
     package mutating func record(_ answer: Bool, from node: NodeID) { answers[node] = answer }
 
+    /// Voids an answer that is out of date.
+    package mutating func forget(_ node: NodeID) { answers[node] = nil }
+
     package func silent(among nodes: [NodeID]) -> [NodeID] { nodes.filter { answers[$0] == nil } }
 
     package func verdict(of nodes: [NodeID]) -> Verdict {

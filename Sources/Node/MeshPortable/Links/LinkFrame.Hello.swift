@@ -54,6 +54,8 @@ extension LinkFrame.Hello {
         package static var supportsClosedChannels: Flags { Flags(rawValue: 8) }
         /// The node keeps few links, and forwards frames for others.
         package static var runsOverlay: Flags { Flags(rawValue: 16) }
+        /// The node answers every ``PeerQuery``; without this, its silence may mean that it does not know one.
+        package static var answersQueries: Flags { Flags(rawValue: 32) }
     }
 }
 
