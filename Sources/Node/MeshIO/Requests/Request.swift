@@ -79,6 +79,8 @@ package final class RequestQueue: Sendable {
         var wakeup: Wakeup?
         /// The number of attempts to leave the cluster that are in progress.
         var departureCount: Int = 0
+        /// The number of calls of ``batch(_:)`` in progress.
+        var batchCount: Int = 0
     }
 
     private let state = Mutex(State())
@@ -100,11 +102,22 @@ package final class RequestQueue: Sendable {
                 state.openCount += 1
             }
             state.requests.append(request)
-            return (nil, state.requests.count == 1 ? wakeup : nil)
+            return (nil, state.requests.count == 1 && state.batchCount == 0 ? wakeup : nil)
         }
         // Signal outside the lock, which the loop takes as soon as it wakes.
         wakeup?.signal()
         if let refusal { request.refuse(refusal) }
+    }
+
+    /// Wakes the loop only after `body`, which must not block, so that its requests share their messages and a sync.
+    func batch(_ body: () -> Void) {
+        state.withLock { $0.batchCount += 1 }
+        body()
+        let wakeup: Wakeup? = state.withLock { state in
+            state.batchCount -= 1
+            return state.requests.isEmpty ? nil : state.wakeup
+        }
+        wakeup?.signal()
     }
 
     var hasRequests: Bool { state.withLock { !$0.requests.isEmpty } }
@@ -130,7 +143,7 @@ package final class RequestQueue: Sendable {
     func close() {
         let remaining = state.withLock { state in
             let remaining = state.requests
-            state = State()
+            state = State(batchCount: state.batchCount)
             return remaining
         }
         for request in remaining { request.refuse(.notRunning) }
