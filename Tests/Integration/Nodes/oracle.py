@@ -255,6 +255,8 @@ class Oracle:
         """A node that is ready with a new disk, or has synced, holds the items that were acknowledged before."""
         found = []
         for claim in self.all("holds"):
+            if not claim["held"]:
+                found.append(Violation("unavailable", f"{claim['node']} passes {claim['claim']}, but gives no count"))
             for kind, count in claim["held"].items():
                 writes = [write for write in self.all("write", before=claim["since"]) if write["kind"] == kind]
                 due = sum(write.get("bulk", False) and write["status"] == 200 for write in writes)

@@ -261,6 +261,7 @@ class OracleTests(unittest.TestCase):
         self.check("early-ready", *writes, holds(1, "/health"))
         self.check("", *writes, holds(1, since=1))
         self.check("", *writes, holds(1, members=9))
+        self.check("unavailable", holds(0, held={}))
 
     def test_a_channel_has_enough_copies_or_a_warning_that_names_it(self):
         def copies(kind, holders, *warnings, members=4):

@@ -19,7 +19,7 @@ from wire import Response, record
 
 CHANNEL = "bulk"
 ROUTES = {"store": "store", "gossip": "state", "dht": "dht", "vault": "vault"}
-METRICS = {"store": "mesh_store_keys", "gossip": "mesh_state_keys", "channel": "mesh_channel_entries"}
+METRICS = {"store": "mesh_store_keys", "gossip": "mesh_state_keys"}
 # The kinds of which one node alone acknowledges a write.
 LOCAL = ("gossip", "channel")
 # Enough concurrent requests that nodes batch their syncs and messages, which makes a run cheaper.
@@ -131,6 +131,10 @@ class Bulk:
                 copies = (node.call("GET", "/status?recount").json() or {}).get("copies", {})
                 if kind in copies.get("held", {}):
                     held[kind] = copies["held"][kind]
+            elif kind == "channel":
+                # The metric of entries may be a second old.
+                if (channels := node.call("GET", "/channels?health").json()) is not None:
+                    held[kind] = sum(channel["entries"] for channel in channels if channel["name"] == CHANNEL)
             elif found := re.search(rf"^{METRICS[kind]}\b\S* (\d+)", node.call("GET", "/metrics").body.decode(), re.M):
                 held[kind] = int(found[1])
 
