@@ -29,7 +29,7 @@ extension ProblemRegistry {
             if let count = findings.short.first(where: { $0.kind == kind }) {
                 let remedy: String =
                     count.lacking.isEmpty
-                    ? "nodes that had them are gone, so copy them to others"
+                    ? "too few nodes keep them, so copy them to others"
                     : "check the problems, disks and quotas of \(CopyCount.list(count.lacking))"
                 let commands: String = " with \"mesh channel join\", or \"mesh channel add\" for a closed channel"
                 let hint: String = kind == .channels && count.lacking.isEmpty ? commands : ""

@@ -17,6 +17,10 @@ extension Mesh {
         ///
         /// Any other channel uses the checkpoint author in ``channels``, which suits nodes without keys.
         public var checkpoints: [CheckpointRule] = []
+        /// The number of members up to which a node with a folder and a key joins an open channel by itself: 3.
+        ///
+        /// With 1 or less, it joins only the channels that it uses, and does not warn of one that was never copied.
+        public var channelCopies: Int = 3
         /// The file in which to record all inputs of the node; `nil`, the default, records nothing.
         ///
         /// `mesh replay` replays the node from this file; see ``Recorder``.
