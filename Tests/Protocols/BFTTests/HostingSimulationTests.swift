@@ -13,7 +13,8 @@ struct HostingSimulationTests {
     func invariants(seed: Int) {
         let (random, fresh) = (Random(seed: UInt64(seed)), Group(nodes: 1, voters: 1)[1])
         var queue = ServiceQueue<BFT.Command, UInt64, String>(limitsEachPeer: seed.isMultiple(of: 2))
-        var (host, outbox) = (Host(fresh, queuesRequests: true), Host.Effects())
+        var host = Host(fresh, queuesRequests: true)
+        var outbox = Host.Effects()
         var (asked, completed, failed) = ([UInt64](), [UInt64](), [UInt64]())
         for step in 0..<600 as Range<UInt64> {
             let now = Instant.zero + .milliseconds(Int64(step) * 200)
@@ -42,8 +43,13 @@ struct HostingSimulationTests {
                 host.step(.command(.answer(answer)), at: now, into: &outbox)
             }
             while !outbox.isEmpty {
-                guard case .output(.application(_, completes: let id?)) = outbox.take() else { continue }
-                if let reply = queue.complete(id) { completed.append(reply) }
+                switch outbox.take() {
+                case .output(.application(_, completes: let id?)):
+                    if let reply = queue.complete(id) { completed.append(reply) }
+                case .setTimer(let timer, at: let time) where time < now + .milliseconds(50):
+                    host.step(.timer(timer), at: max(now, time), into: &outbox)
+                case _: break
+                }
             }
             queue.checkInvariants()
             host.checkInvariants()

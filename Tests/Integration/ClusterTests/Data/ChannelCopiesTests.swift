@@ -25,6 +25,8 @@ struct ChannelCopiesTests {
         for line in ["channel append b notes s text --held 1", "vault create b plans", "vault append b plans text"] {
             try run(line)
         }
+        // A sync counts the copies at once.
+        try run("sync b")
         #expect(nodes.eventually { nodes.log(of: "b").contains("too few copies of closed channel") })
         let option = "--accept-omissions \(try nodes.publicKey(of: "b").id)"
         for line in ["backup a saved --timeout 60s --json", "backup --verify saved --json"] {

@@ -1,4 +1,5 @@
 import MeshCore
+import MeshPortable
 import ScenarioLanguage
 import Scenarios
 import Simulator
