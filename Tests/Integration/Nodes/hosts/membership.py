@@ -55,7 +55,7 @@ def found(cluster: Cluster) -> None:
     insist(cluster, lambda: unhealthy(cluster))
 
 
-def invite(cluster: Cluster, rng: random.Random, is_learner: bool = False) -> Node | None:
+def invite(cluster: Cluster, rng: random.Random, role: str = "") -> Node | None:
     """Creates the folder of a new node on a free host, if there is one."""
     hosts = sorted(set(range(1, cluster.plan["hosts"] + 1)) - {node.host for node in cluster.members + cluster.absent})
     if not hosts or not cluster.running:
@@ -65,16 +65,16 @@ def invite(cluster: Cluster, rng: random.Random, is_learner: bool = False) -> No
     words = ["voters", sponsor.name, "--invite"] if is_bft else ["token", sponsor.name]
     status, invitation = cluster.command(sponsor, *words)
     words = ["init" if is_bft else "join", node.name, *invitation.split(), "--host", f"10.0.0.{node.host}"]
-    if is_learner or "learners" in cluster.plan["options"] and not is_bft and rng.random() < 0.7:
-        words += ["--role", "learner"]
+    if role or "learners" in cluster.plan["options"] and not is_bft and rng.random() < 0.7:
+        words += ["--role", role or "learner"]
     if status != 0 or cluster.command(node, *words)[0] != 0:
         return None
     configure(cluster, [node], node.host)
     return node
 
 
-def join(cluster: Cluster, rng: random.Random, is_learner: bool = False) -> Node | None:
-    if not (node := invite(cluster, rng, is_learner)):
+def join(cluster: Cluster, rng: random.Random, role: str = "") -> Node | None:
+    if not (node := invite(cluster, rng, role)):
         return None
     cluster.start([node])
     if cluster.plan["bft"]:

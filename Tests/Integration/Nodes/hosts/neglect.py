@@ -38,7 +38,7 @@ def stay_away(operator: "Operator") -> None:
 def replace_peers(operator: "Operator") -> None:
     """A member is switched off while all others are replaced, and gets writes when it returns."""
     cluster, rng = operator.cluster, operator.rng
-    node = membership.join(cluster, rng, is_learner=True)
+    node = membership.join(cluster, rng, "learner")
     rest(operator)
     if not node:
         return
@@ -47,7 +47,7 @@ def replace_peers(operator: "Operator") -> None:
     cluster.absent.append(node)
     try:
         for old in list(cluster.members):
-            new = membership.join(cluster, rng)
+            new = membership.join(cluster, rng, "voter")
             insist(cluster, partial(membership.lacks_vote, cluster, new))
             operator.give_up(old, "leave")
     finally:
