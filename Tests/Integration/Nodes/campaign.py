@@ -147,7 +147,8 @@ def main() -> int:
 
         pool = ThreadPoolExecutor(options.jobs)
         try:
-            for number, run in enumerate(pool.map(job, work), 1):
+            # A pool would begin another run after the failure that ends the campaign.
+            for number, run in enumerate((pool.map if options.jobs > 1 else map)(job, work), 1):
                 title = f"seed {run.plan['seed']}: {run.verdict}"
                 simulated = max((event["time"] for event in run.result.events), default=0)
                 details = f"{plans.describe(run.plan)}; {simulated:.0f} s in {run.seconds:.1f} s"
