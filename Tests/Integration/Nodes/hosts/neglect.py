@@ -72,12 +72,15 @@ def fill_disks(operator: "Operator") -> None:
     cluster, bulk, rng = operator.cluster, operator.clients.bulk, operator.rng
     rest(operator)
     kind, size, node = next(iter(bulk.counts)), cluster.plan["bulk_size"], rng.choice(cluster.members)
+    was_refused = False
     for _ in range(cluster.plan["capacity"] // size):
-        statuses = {response.status for response in bulk.write(kind, node, cluster.plan["clients"], size)}
-        if not statuses <= {200, 503}:
+        responses = bulk.write(kind, node, cluster.plan["clients"], size)
+        is_refused = all(response.status not in (200, 503) for response in responses)
+        if is_refused and was_refused:
             break
-        time.sleep(rng.choice([0, 0.1]))
-    time.sleep(1)
+        was_refused = is_refused
+        # A node looks for garbage once a second, and may find room for more.
+        time.sleep(1.5 if is_refused else rng.choice([0, 0.1]))
     stopped = [member.name for member in cluster.members if not cluster.observe(member)]
     problems = [problem["kind"] for member in cluster.members for problem in member.status.get("problems", [])]
     record("filled", kind=kind, stopped=stopped, problems=problems)
