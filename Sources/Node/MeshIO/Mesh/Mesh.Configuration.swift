@@ -53,6 +53,8 @@ extension Mesh {
         public var bft: BFTSettings?
         /// The node's problems; each ``Mesh`` puts its own registry into its copy of the configuration.
         package var problems: ProblemRegistry = ProblemRegistry()
+        /// The admission of new data, which each ``Mesh`` replaces likewise.
+        package var space: SpaceGate = SpaceGate(id: NodeID(1), folder: nil, segmentBytes: 0)
         /// Set by the initializer for TCP.
         var amnesiaGuard: AmnesiaHost.Slot?
         /// Set by that initializer too, if there is a ``room``.

@@ -47,6 +47,8 @@ package enum Request: Sendable {
     case stop(leavesGroup: Bool)
     /// Leaves the Raft group and stops; if the group needs the node, it keeps running and the reply says why.
     case leave(Reply<Bool>)
+    /// Lets a voter whose folder is a copy vote without the answers of these nodes.
+    case voteWithout([NodeID])
 
     /// Fails a request that will not be processed.
     func refuse(_ error: MeshError) {
@@ -64,7 +66,7 @@ package enum Request: Sendable {
         case .chooseVoterCount(_, let reply): reply(.failure(error))
         case .inspect(let body): body(.failure(error))
         case .subscribe(let subscription): subscription.end()
-        case .command, .unsubscribe, .stop, .sendEnvelopes: break
+        case .command, .unsubscribe, .stop, .sendEnvelopes, .voteWithout: break
         }
     }
 }
@@ -156,7 +158,7 @@ extension Request {
         switch self {
         case .propose, .proposeCommand, .read, .set, .send, .chooseVoterCount: true
         case .get, .remove, .trust, .inspect, .command, .subscribe, .unsubscribe, .stop, .leave,
-            .sendEnvelopes, .syncGossip, .setPaused, .suspend, .revokeUnlessNeeded, .promote:
+            .sendEnvelopes, .syncGossip, .setPaused, .suspend, .revokeUnlessNeeded, .promote, .voteWithout:
             false
         }
     }
@@ -185,7 +187,9 @@ extension Request {
         case .promote(let node, _): .promote(node)
         case .chooseVoterCount(let count, _): .chooseVoterCount(count)
         case .leave: .leave
-        case .setPaused, .suspend, .trust, .inspect, .command, .subscribe, .sendEnvelopes, .unsubscribe, .stop: nil
+        case .setPaused, .suspend, .trust, .inspect, .command, .subscribe, .sendEnvelopes, .unsubscribe, .stop,
+            .voteWithout:
+            nil
         }
     }
 

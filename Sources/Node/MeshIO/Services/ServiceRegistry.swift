@@ -18,11 +18,16 @@ extension ServiceDefinition where Machine == DHT.Node {
         settings.usesClock = !RuntimeMutant.lostVersionWins.isEnabled
         #endif
         return DHT.Node($0.node, settings: settings, random: Random(seed: $0.seed))
+    }.countingNewData { command in
+        if case .write(_, let write, _) = command { write.value?.count } else { nil }
     }
 }
 
 extension ServiceDefinition where Machine == Vault.Node {
     package static let vault: ServiceDefinition<Vault.Node> = Self(data: .replicated(.vault), tag: UInt8(ascii: "V")) {
         Vault.Node(identity: $0.node, nonce: $0.seed)
+    }.countingNewData { command in
+        guard case .request(_, let request) = command, [.put, .create].contains(request.kind) else { return nil }
+        return request.value.count
     }
 }

@@ -32,7 +32,7 @@ extension TCPTransport {
             lastFailure: state == .connected ? nil : peer.lastFailure,
             supportsClosedChannels: peer.link?.flags.contains(.supportsClosedChannels),
             mayIgnoreQueries: peer.link?.flags.contains(.answersQueries) == false,
-            usesWebRTC: peer.link?.isTunnel == true)
+            usesWebRTC: peer.link?.isTunnel == true, refusesKey: peer.refusal == .unknownKey)
     }
 
     /// Closes the suspended links and refuses new ones, and at once dials the peers that are no longer suspended.

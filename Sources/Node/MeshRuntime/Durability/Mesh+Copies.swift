@@ -34,6 +34,7 @@ extension Mesh {
             throw .configuration("\(stranger) is no other member of this node's cluster")
         }
         copies.excuse(members)
+        post(.voteWithout(members))
     }
 
     /// Waits until the node has what its peers hold for it now, and has counted and begun to repair its own copies.
