@@ -58,7 +58,7 @@ def audit(cluster: Cluster, clients: Clients, rng: random.Random) -> None:
 def count_copies(cluster: Cluster, clients: Clients) -> None:
     """Records how many nodes have each channel, once all have enough copies or a warning, or the time is up."""
     pairs = [(kind.kind, channel) for kind in clients.kinds if isinstance(kind, Channels) for channel in kind.channels]
-    pairs = [(kind, channel) for kind, channel in pairs if channel.entries and not channel.is_deleted]
+    pairs = [(kind, channel) for kind, channel in pairs if channel.has_acknowledged_entry and not channel.is_deleted]
     counts = {}
 
     def shortfall() -> str:

@@ -24,6 +24,7 @@ class Channel:
     # Of a closed channel: the nodes that are certainly members, and those that were certainly removed.
     members: list[Node] = field(default_factory=list)
     removed: list[Node] = field(default_factory=list)
+    has_acknowledged_entry: bool = False
     has_creator_left: bool = False
     is_deleted: bool = False
 
@@ -63,6 +64,7 @@ class Channels:
         channel.entries.append(value)
         response = node.call("POST", self.log(channel), encode(value), 6)
         is_acknowledged = record_write(self.kind, f"{channel.name}/{value}", value, node, response, scope=channel.name)
+        channel.has_acknowledged_entry |= is_acknowledged
         # Whoever asks for a checkpoint answers for the members that are out of reach.
         if node.key == self.cluster.checkpoint_author and rng.random() < 0.4 and self.reaches_all(node):
             node.call("POST", f"{channel.path}?checkpoint", timeout=3.5)
