@@ -1,5 +1,6 @@
 public import MeshCore
 import MeshOverlay
+import MeshPortable
 
 extension Mesh {
     /// The protocols, the storage and the limits of a node.
@@ -73,6 +74,10 @@ extension Mesh {
             node.raft = Self.raft
             node.swim = Swim.Settings()
             node.gossip = Gossip.Settings()
+            node.gossip?.keepsDeletions = true
+            #if MUTANTS
+            if RuntimeMutant.forgottenDeletionsReturn.isEnabled { node.gossip?.keepsDeletions = false }
+            #endif
             // Without learned routes, a direct message that needs a relay is flooded and so is as fast as a broadcast.
             // A stale route would delay it until its timeout.
             node.broadcast = Broadcast.Settings(routeLimit: 0)
