@@ -13,6 +13,8 @@ extension ServiceDefinition where Machine == DHT.Node {
     package static let dht: ServiceDefinition<DHT.Node> = Self(data: .replicated(.dht), tag: UInt8(ascii: "D")) {
         var settings: DHT.Settings = DHT.Settings()
         settings.quota = $0.configuration.dhtQuota ?? settings.quota
+        // A node without a disk audits its copies only on request.
+        settings.isAudited = $0.configuration.folder != nil
         #if MUTANTS
         if RuntimeMutant.formerWritersShareQuota.isEnabled { settings.formerWriterLimit = 1 }
         settings.usesClock = !RuntimeMutant.lostVersionWins.isEnabled
