@@ -80,14 +80,20 @@ extension KeyValueStore {
 
     /// The key prefixes of orphaned pieces whose write began before the given time and never finished.
     ///
-    /// - Complexity: O(p log `count`) for p pieces.
+    /// - Complexity: O(`count`).
     public func abandonedKeyPrefixes(before milliseconds: UInt64) -> [Bytes] {
         var found: [Bytes] = []
-        for key in entries.keys(withPrefix: Manifest.magicPrefix) where key.count > Manifest.keyPrefixByteCount {
+        var index = entries.lowerBound(of: Manifest.magicPrefix)
+        while index < entries.count, entries[at: index].key.hasPrefix(Manifest.magicPrefix) {
+            let key = entries[at: index].key
+            guard key.count > Manifest.keyPrefixByteCount else {
+                index += 1
+                continue
+            }
             let keyPrefix = key.part(0..<Manifest.keyPrefixByteCount)
             var reader = WireReader(keyPrefix.part(Manifest.magicPrefix.count..<keyPrefix.count))
-            guard keyPrefix != found.last, (try? reader.fixed64()) ?? .max < milliseconds else { continue }
-            if !isUsed(keyPrefix) { found.append(keyPrefix) }
+            if (try? reader.fixed64()) ?? .max < milliseconds, !isUsed(keyPrefix) { found.append(keyPrefix) }
+            while index < entries.count, entries[at: index].key.hasPrefix(keyPrefix) { index += 1 }
         }
         return found
     }
@@ -125,9 +131,14 @@ extension KeyValueStore {
     }
 
     private mutating func removePieces(of keyPrefix: Bytes) {
-        for key in entries.keys(withPrefix: keyPrefix) { entries.set(nil, for: key) }
+        let index = entries.lowerBound(of: keyPrefix)
+        while index < entries.count, entries[at: index].key.hasPrefix(keyPrefix) { entries.remove(at: index) }
     }
 
     /// Whether a value refers to these pieces.
-    private func isUsed(_ keyPrefix: Bytes) -> Bool { entries.referenceCounts.contains(keyPrefix) }
+    ///
+    /// - Complexity: O(`count`).
+    private func isUsed(_ keyPrefix: Bytes) -> Bool {
+        (0..<entries.count).contains { Manifest(entries[at: $0].value)?.keyPrefix == keyPrefix }
+    }
 }

@@ -19,7 +19,7 @@ package struct NativeChannelPlatform: ChannelPlatform {
 
     init(_ host: ChannelHost) {
         (self.host, identity) = (host, host.identity)
-        copyTargetPath = host.configuration.folder.map { "\($0)/\(ChannelCopyTarget.fileName)" }
+        copyTargetPath = host.configuration.folder.map { "\($0)/channel-copies" }
     }
 
     var plan: ChannelHostPlan {
@@ -27,15 +27,7 @@ package struct NativeChannelPlatform: ChannelPlatform {
         return ChannelHostPlan(
             id: configuration.node.id, key: identity?.publicKey, configured: configuration.node.peers,
             isStoring: configuration.folder != nil, operationTimeout: configuration.operationTimeout,
-            compactionDelay: configuration.channels.compactionDelay, bridgeFanout: RoomHost.fanout, copies: copies)
-    }
-
-    /// A node without a folder is no lasting copy, and in-process nodes share one machine.
-    private var copies: Int {
-        #if MUTANTS
-        if RuntimeMutant.channelKeepsOneCopy.isEnabled { return 1 }
-        #endif
-        return host.configuration.folder == nil || identity == nil ? 1 : host.configuration.channelCopies
+            compactionDelay: configuration.channels.compactionDelay, bridgeFanout: RoomHost.fanout)
     }
 
     package var now: ClockReading { SystemClock.now }

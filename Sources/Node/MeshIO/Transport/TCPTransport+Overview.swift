@@ -31,8 +31,7 @@ extension TCPTransport {
             lastSeen: lastSeen.map { now.wall + ($0 - now.elapsed) }, failedAttempts: peer.dialer.failures,
             lastFailure: state == .connected ? nil : peer.lastFailure,
             supportsClosedChannels: peer.link?.flags.contains(.supportsClosedChannels),
-            mayIgnoreQueries: peer.link?.flags.contains(.answersQueries) == false,
-            usesWebRTC: peer.link?.isTunnel == true, refusesKey: peer.refusal == .unknownKey)
+            usesWebRTC: peer.link?.isTunnel == true)
     }
 
     /// Closes the suspended links and refuses new ones, and at once dials the peers that are no longer suspended.

@@ -10,16 +10,12 @@ package struct BackupSurvey: Sendable {
 
     /// The nodes that have answered, in ascending order.
     private let answers: [(node: NodeID, items: [SurveyItem])]
-    private let asked: [NodeID]
-    /// Whether each node vouches that it has lost nothing.
-    private var rollCall: RollCall = RollCall()
+    private let silent: [NodeID]
 
     package init(_ all: [Answer]) {
         let sorted = all.sorted { $0.node < $1.node }
         answers = sorted.compactMap { answer in answer.items.map { (answer.node, $0) } }
-        asked = sorted.map { $0.node }
-        let warning: [NodeID] = nodes { if case .unacknowledgedLoss = $0 { true } else { false } }
-        for node in nodes { rollCall.record(!warning.contains(node), from: node) }
+        silent = sorted.filter { $0.items == nil }.map { $0.node }
     }
 
     /// Returns every member, and every other node that shares data with one, in ascending order.
@@ -30,8 +26,7 @@ package struct BackupSurvey: Sendable {
     ) -> [NodeID] {
         var nodes = linked + (node.raft?.configuration.members.map { $0.id } ?? []) + [node.id]
         // A trusted node acknowledges gossip writes and channel edits even before it is admitted to the group.
-        // It counts even if the failure detector has forgotten it.
-        nodes += trusted.filter { !revoked.contains($0) && (hasLog || node.swim?.status(of: $0) != .left) }
+        if hasLog { nodes += trusted.filter { !revoked.contains($0) } }
         // Without a replicated log, nothing distinguishes a member that is down from one that is gone.
         node.swim?.forEachMember { id, status, _ in
             // The failure detector takes a while to notice that a revoked node is gone.
@@ -74,11 +69,12 @@ package struct BackupSurvey: Sendable {
     ///   - removal: The command that removes a node.
     ///   - isWarnedOf: Whether the others keep a warning for a node; one that has lost its folder has none itself.
     package func gaps(removal: String, isWarnedOf: (NodeID) -> Bool) -> [String] {
-        let silences = rollCall.silent(among: asked).map { node in
+        let warning = nodes { if case .unacknowledgedLoss = $0 { true } else { false } }
+        let silences = silent.map { node in
             "\(node.description) did not answer (it is down, unreachable or too old): the writes that only it has "
                 + "are missing; if it is gone for good, run \"\(removal)\""
         }
-        let losses = asked.filter { rollCall.verdict(of: [$0]) == .no || isWarnedOf($0) }.map { node in
+        let losses = (nodes + silent).sorted().filter { warning.contains($0) || isWarnedOf($0) }.map { node in
             "\(node.description) warns that data may have been lost: keep the previous backup, "
                 + "and see \"mesh status\" on that node"
         }

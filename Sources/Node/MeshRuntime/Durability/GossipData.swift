@@ -65,10 +65,7 @@ struct GossipData: ReplicatedData {
                 let (group, gossip) = (inspection.node.groupMembers, inspection.node.gossip)
                 let peers: [NodeID] = inspection.linked.filter { group?.contains($0) ?? true }
                 let isAlone: Bool = peers.isEmpty && inspection.overview.connections.isEmpty && !hasPeers
-                let connected: [NodeID] = ClusterView(inspection).connected
-                return GossipHandOver.Situation(peers: peers, connected: connected, isAlone: isAlone) {
-                    gossip?.version(of: $0)
-                }
+                return GossipHandOver.Situation(peers: peers, isAlone: isAlone) { gossip?.version(of: $0) }
             }
         }
     }

@@ -110,14 +110,16 @@ extension DHT.Node {
         outbox.setTimer(.expiry, at: max(instant, now + .seconds(1)))
     }
 
-    /// - Complexity: O(log records) for each that is due, and O(reservations).
+    /// - Complexity: O(number of records).
     mutating func handleExpiryTimer(_ outbox: inout Effects) {
         var changes: [DHT.Change] = []
         var next = Instant.distantFuture
         let now = now
-        store.visit(dueAt: now) { location, record in
+        store.visit { location, record in
             guard now < record.retainedUntil else { return changes.append(.drop(location)) }
-            if record.value(at: now) == nil { changes.append(.hold(location, record.header)) }
+            let keepsValue = record.value(at: now) != nil
+            if record.value != nil, !keepsValue { changes.append(.hold(location, record.header)) }
+            next = min(next, keepsValue ? record.expires : record.retainedUntil)
         }
         for (location, reservation) in store.reservations {
             if now < reservation.expires {
@@ -128,6 +130,6 @@ extension DHT.Node {
         }
         for due in changes { change(due, &outbox) }
         nextExpiry = .distantFuture
-        scheduleExpiry(at: min(next, store.nextDeadline), &outbox)
+        scheduleExpiry(at: next, &outbox)
     }
 }

@@ -9,7 +9,7 @@ struct CopiesTests {
     private let nodes: NodeProcesses
 
     init() throws {
-        nodes = try NodeProcesses(["a", "b", "c"], options: ["--patience", "60s"] + NodeProcesses.manualCopies)
+        nodes = try NodeProcesses(["a", "b", "c"], options: ["--patience", "60s"])
         try run("propose a put k v")
     }
 

@@ -8,8 +8,7 @@ import Testing
 struct OutsiderDataTests {
     @Test("Another cluster takes over no channel, and no backup forgets one that only it has")
     func otherCluster() throws {
-        let nodes = try NodeProcesses(
-            ["a", "b"], options: ["--election-timeout", "300ms"] + NodeProcesses.manualCopies)
+        let nodes = try NodeProcesses(["a", "b"], options: ["--election-timeout", "300ms"])
         defer { nodes.kill("x") }
         try nodes.mesh("init", "x")
         let path = nodes.path("x/settings")

@@ -16,8 +16,7 @@ struct ReplacedVotersTests {
 
     @Test("A node that returns emptied after all others were replaced reports its channels, and no separate log")
     func emptied() throws {
-        let nodes = try NodeProcesses(
-            ["a", "b", "c"], options: ["--election-timeout", "300ms"] + NodeProcesses.manualCopies)
+        let nodes = try NodeProcesses(["a", "b", "c"], options: ["--election-timeout", "300ms"])
         defer { for name in ["d", "e"] { nodes.kill(name) } }
         try #require(nodes.eventually { nodes.json("/status", of: "c")?["peers"]?.array?.count == 2 })
         try nodes.mesh("channel", "create", "c", "secret")
@@ -58,8 +57,7 @@ struct ReplacedVotersTests {
 
     @Test("A recovery names the channels and gossip writes that it leaves behind")
     func recovery() throws {
-        let nodes = try NodeProcesses(
-            ["a", "b", "c"], options: ["--election-timeout", "300ms"] + NodeProcesses.manualCopies)
+        let nodes = try NodeProcesses(["a", "b", "c"], options: ["--election-timeout", "300ms"])
         try #require(nodes.eventually { nodes.json("/status", of: "a")?["peers"]?.array?.count == 2 })
         for channel in ["shared", "behind"] {
             try nodes.mesh("channel", "join", "a", channel)

@@ -22,7 +22,6 @@ struct NodeSettings: Sendable {
     var admins: [PublicKey] = []
     var failureDetection: FailureDetectionSettings = FailureDetectionSettings()
     var channels: Channel.Settings = Channel.Settings()
-    var channelCopies: Int?
     var checkpoints: [Mesh.CheckpointRule] = []
     /// Where to look for members whose address is unknown.
     var search = TCPTransport.Search()
@@ -306,7 +305,6 @@ extension NodeSettings {
         configuration.operationTimeout = requestTimeout
         configuration.dhtQuota = dhtQuota
         configuration.restoredChannels = folder.restoredChannels
-        if let channelCopies { configuration.channelCopies = channelCopies }
         configuration.recording = recording
         configuration.recordingByteLimit = recordingByteLimit
         configuration.storage.segmentBytes = segmentBytes ?? Self.segmentBytes(onDiskOf: folder.path)

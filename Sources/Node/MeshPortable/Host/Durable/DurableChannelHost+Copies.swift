@@ -21,9 +21,7 @@ extension DurableChannelHost {
     }
 
     mutating func noteNewStates() {
-        guard platform.changeMemberships({ exchange(&$0.hasNewStates, with: false) }) else { return }
-        copies.needsReview = true
-        vacancies.reviewTime = .zero
+        if platform.changeMemberships({ exchange(&$0.hasNewStates, with: false) }) { copies.needsReview = true }
     }
 
     /// Updates and saves the number of copies that each channel wants.
@@ -56,15 +54,13 @@ extension DurableChannelHost {
         noteNewStates()
         if copies.needsReview { reviewCopyTargets() }
         let (cluster, targets) = (peers.links.cluster, copies.targets)
-        // A single copy is a problem even if the channel has never had another.
-        let least: Int = min(2, context.plan.copies, cluster.count)
         return try listed { (channel: Hosted) -> Holding? in
             guard channel.hasCopy else { return nil }
             let mark = ProgressMark(of: channel.machine, without: channel.running.unsharedSeal)
             return Holding(
                 id: channel.name, version: channel.isSyncing ? mark.encoded : Bytes(),
                 replicas: channel.situation.replicas,
-                wantedCopies: max(least, targets[channel.name]?.wantedCopies(in: cluster) ?? 1))
+                wantedCopies: targets[channel.name]?.wantedCopies(in: cluster) ?? 1)
         }
     }
 

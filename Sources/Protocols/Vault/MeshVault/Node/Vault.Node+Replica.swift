@@ -79,9 +79,8 @@ extension Vault.Node {
         }
         outbox.persist(.record(merged))
         cursor.position += 1
-        let entry = Entry(
+        entries[record.id] = Entry(
             object: object, placement: placement(of: record.id), position: cursor.position,
             hasLatestPolicy: previous?.hasLatestPolicy == true)
-        setEntry(entry, for: record.id)
     }
 }
