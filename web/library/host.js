@@ -123,7 +123,7 @@ export class Host {
                 if (data instanceof Uint8Array) this.#enqueue(["local.received", data]);
             };
         }
-        const data = { stored, others: profile?.others.splice(0) ?? [], import: imported };
+        const data = { stored, others: profile?.others.splice(0) ?? [], import: imported, keepsDeletions: true };
         this.#enqueue([
             "start",
             { link, secretKey: secret.publicKey, key, seed: randomBytes(8), about, media, record, signalling, ...data },

@@ -217,8 +217,8 @@ extension Gossip.Node {
             if Gossip.Stamp(wall: now) < stamp { stamp = clock.last.next }
             stamp = max(stamp, predecessors.floor(of: entry.key).next)
             let error = next.stamp.interval(since: stamp)
-            let right = Gossip.Entry(
-                key: entry.key, value: entry.value, version: .init(stamp: stamp, origin: entry.version.origin),
+            let right = entry.restamped(
+                as: .init(stamp: stamp, origin: entry.version.origin),
                 expires: entry.expires?.movedBack(by: error))
             clock.advance(to: stamp)
             put(right, at: now, into: &outbox)
@@ -245,8 +245,8 @@ extension Gossip.Node {
     ) {
         let version = Gossip.Version(stamp: outdated.next, origin: id)
         let rest = current.isExpiring ? remainingLifetime(of: current, at: now) : nil
-        let rewritten = Gossip.Entry(
-            key: current.key, value: current.value, version: version,
+        let rewritten = current.restamped(
+            as: version,
             expires: rest.map { max(version.stamp, Gossip.Stamp(wall: now)).advanced(by: $0) })
         put(rewritten, at: now, into: &outbox)
         report(rewritten, into: &outbox)

@@ -51,7 +51,7 @@ extension Gossip.Node {
         if let reason = rejection(of: key, value) { return outbox.output(.rejected(key: key, reason)) }
         let version = nextVersion(at: now)
         let expires = lifetime.map { version.stamp.advanced(by: $0) }
-        let entry = Gossip.Entry(key: key, value: value, version: version, expires: expires)
+        let entry = makeEntry(key, value, version, expires: expires)
         #if MUTANTS
         if Mutant.storedBeforeDurable.isEnabled {
             outbox.output(.stored(key: key, version: version))
@@ -80,9 +80,7 @@ extension Gossip.Node {
         guard let last = all.last else { return }
         let version = nextVersion(at: now)
         let expires = lifetime.map { version.stamp.advanced(by: $0) }
-        let entries = all.map {
-            Gossip.Entry(key: $0.key, value: $0.value, version: version, expires: $0.value == nil ? nil : expires)
-        }
+        let entries = all.map { makeEntry($0.key, $0.value, version, expires: $0.value == nil ? nil : expires) }
         for entry in entries { put(entry, at: now, into: &outbox) }
         outbox.output(.stored(key: last.key, version: version))
         for entry in entries {
@@ -119,7 +117,9 @@ extension Gossip.Node {
         let current = reconciler.replica.store.item(entry.key)
         if let current {
             guard entry.supersedes(current) || undoesEarlyExpiry(entry, current, at: now) else { return .known }
-        } else if entry.tombstoneStamp < expiry.horizon(settings, at: now), isPush || entry.isTombstone {
+        } else if entry.tombstoneStamp < expiry.horizon(settings, at: now),
+            entry.isTombstone ? !entry.isPermanent : isPush
+        {
             return .ignored(.expired(key: entry.key, version: entry.version, from: peer))
         }
         admitIfNearTrusted(entry.version.stamp)

@@ -11,7 +11,7 @@ extension Gossip {
     /// A tombstone is compacted ``Settings/tombstoneRetention`` after its stamp, or after the value's expiry. By then
     /// every node that was partitioned for less than that has received it, so no older value can be resurrected. A node
     /// does not accept a compacted tombstone again, so tombstones disappear even though nodes compact at different
-    /// times.
+    /// times. Permanent tombstones are not tracked.
     ///
     /// Tombstone age uses the earlier of two times: the wall clock, and the start time plus the elapsed rounds. A
     /// forward clock jump therefore cannot cause early compaction, and a pause only delays it. Lifetimes are counted in
@@ -32,7 +32,9 @@ extension Gossip {
             let key: Bytes
 
             /// Returns whether the stored entry is still this tombstone.
-            func matches(_ entry: Entry?) -> Bool { entry?.isTombstone ?? false && entry?.tombstoneStamp == stamp }
+            func matches(_ entry: Entry?) -> Bool {
+                entry.map { $0.isTombstone && !$0.isPermanent && $0.tombstoneStamp == stamp } ?? false
+            }
 
             static func < (left: Tombstone, right: Tombstone) -> Bool {
                 left.stamp == right.stamp ? left.key < right.key : left.stamp < right.stamp
@@ -54,7 +56,8 @@ extension Gossip {
         }
 
         mutating func insert(_ entry: Entry) {
-            if entry.isTombstone { tombstones.insert(Tombstone(stamp: entry.tombstoneStamp, key: entry.key)) }
+            guard entry.isTombstone, !entry.isPermanent else { return }
+            tombstones.insert(Tombstone(stamp: entry.tombstoneStamp, key: entry.key))
         }
 
         /// Adds a value that expires after `rest`.

@@ -37,11 +37,17 @@ extension Gossip {
 
         /// How long tombstones are kept; ten days by default.
         ///
-        /// It must exceed the longest time that a node is partitioned or down. A node that returns later resurrects
-        /// deleted values, because their tombstones are gone; no value is lost, and all nodes still converge. An
+        /// Without ``keepsDeletions``, it must exceed the longest time that a node is partitioned or down. A node that
+        /// returns later resurrects deleted values; no value is lost, and all nodes still converge. An
         /// ``Interval`` of `Int64.max` nanoseconds keeps tombstones permanently. Cassandra's `gc_grace_seconds` also
         /// gives operators ten days to notice a dead node.
         public var tombstoneRetention: Interval
+
+        /// Whether this node's deletions outlast ``tombstoneRetention``; false by default, and true on real nodes.
+        ///
+        /// All nodes then keep those tombstones until their keys are written again, so no absence resurrects a value.
+        /// The same holds for an expiring value that replaces a lasting one. Other expired values leave nothing behind.
+        public var keepsDeletions: Bool = false
 
         /// How far the stamp of a received entry may be ahead of this node's clock; 60 s by default.
         ///
@@ -183,6 +189,7 @@ extension Gossip {
             try fields.field("comparisons", &comparisons)
             try fields.field("far", &farShare)
             try fields.field("push", &pushesOnSet)
+            if fields.hasFields(since: 5) { try fields.field(&keepsDeletions) }
         }
     }
 

@@ -7,7 +7,7 @@
 ///   traffic proportional to the difference (`Reconciliation.Reconciler`). This guarantees convergence despite late
 ///   joiners, partitions and message loss; pushing only speeds it up.
 /// - A **delete** writes a tombstone, and so does the expiry of a value. Tombstones are kept for
-///   ``Gossip/Settings/tombstoneRetention``, which must be longer than any partition (``Gossip/Node`` + Tombstones).
+///   ``Gossip/Settings/tombstoneRetention``, or forever with ``Gossip/Settings/keepsDeletions``.
 ///
 /// Last writer wins discards one of two concurrent writes, so a counter updated by read-modify-write loses increments.
 /// Use a counter CRDT instead.
@@ -55,7 +55,7 @@ public enum Gossip {
         public let version: Version
         /// The expiry of the value; `nil` for a permanent value, and for an explicit deletion.
         ///
-        /// A tombstone with an expiry represents an expired value.
+        /// A tombstone with an expiry represents an expired value, or at time zero a deletion that is kept forever.
         public let expires: Stamp?
 
         public init(key: Bytes, value: Bytes?, version: Version, expires: Stamp? = nil) {
@@ -147,7 +147,7 @@ public enum Gossip {
         public var description: String {
             if let value, let expires { return "\(key)=\(value) \(version) until \(expires)" }
             if let value { return "\(key)=\(value) \(version)" }
-            return expires == nil ? "\(key) deleted \(version)" : "\(key) expired \(version)"
+            return isDeletion ? "\(key) deleted \(version)" : "\(key) expired \(version)"
         }
     }
 }

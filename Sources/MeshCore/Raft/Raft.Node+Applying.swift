@@ -58,6 +58,9 @@ extension Raft.Node {
         applyQueue = Raft.ApplyQueue(confirmed: index)
     }
 
+    /// The distance between a real node's snapshots, above which one costs more to write than the log before it.
+    private static var largeSnapshotBytes: Int { 64 << 20 }
+
     /// Requests a snapshot when enough has been emitted since the last request, whether or not that one was answered.
     private mutating func requestSnapshotIfDue(_ outbox: inout Effects) {
         guard settings.snapshotAfter > 0 || settings.snapshotAfterBytes > 0, appliedIndex > snapshotRequestIndex else {
@@ -65,7 +68,10 @@ extension Raft.Node {
         }
         let distance = appliedIndex.distance(from: snapshotRequestIndex)
         let isLong = settings.snapshotAfter > 0 && distance >= settings.snapshotAfter
-        let isLarge = settings.snapshotAfterBytes > 0 && applyQueue.byteCount >= settings.snapshotAfterBytes
+        // At fixed distances, the cost of snapshots for each write would grow with the state.
+        let leastBytes: Int = snapshotState.count > Self.largeSnapshotBytes ? snapshotState.count : 0
+        let isLarge =
+            settings.snapshotAfterBytes > 0 && applyQueue.byteCount >= max(settings.snapshotAfterBytes, leastBytes)
         guard isLong || isLarge else { return }
         snapshotRequestIndex = appliedIndex
         applyQueue.byteCount = 0

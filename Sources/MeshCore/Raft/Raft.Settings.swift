@@ -50,6 +50,8 @@ extension Raft {
         public var maxUnappliedBytes: Int = 0
         /// The bytes of commands after which a snapshot is requested with ``Output/snapshotWanted(upTo:)``: 0 (never)
         /// by default.
+        ///
+        /// After a snapshot of over 64 MiB, the commands must also reach its size.
         public var snapshotAfterBytes: Int = 0
         /// The number of applied entries after which a snapshot is requested with ``Output/snapshotWanted(upTo:)``: 0
         /// (never) by default, because only the application knows the cost of a snapshot.

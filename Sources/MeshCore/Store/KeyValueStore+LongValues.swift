@@ -80,20 +80,14 @@ extension KeyValueStore {
 
     /// The key prefixes of orphaned pieces whose write began before the given time and never finished.
     ///
-    /// - Complexity: O(`count`).
+    /// - Complexity: O(p log `count`) for p pieces.
     public func abandonedKeyPrefixes(before milliseconds: UInt64) -> [Bytes] {
         var found: [Bytes] = []
-        var index = entries.lowerBound(of: Manifest.magicPrefix)
-        while index < entries.count, entries[at: index].key.hasPrefix(Manifest.magicPrefix) {
-            let key = entries[at: index].key
-            guard key.count > Manifest.keyPrefixByteCount else {
-                index += 1
-                continue
-            }
+        for key in entries.keys(withPrefix: Manifest.magicPrefix) where key.count > Manifest.keyPrefixByteCount {
             let keyPrefix = key.part(0..<Manifest.keyPrefixByteCount)
             var reader = WireReader(keyPrefix.part(Manifest.magicPrefix.count..<keyPrefix.count))
-            if (try? reader.fixed64()) ?? .max < milliseconds, !isUsed(keyPrefix) { found.append(keyPrefix) }
-            while index < entries.count, entries[at: index].key.hasPrefix(keyPrefix) { index += 1 }
+            guard keyPrefix != found.last, (try? reader.fixed64()) ?? .max < milliseconds else { continue }
+            if !isUsed(keyPrefix) { found.append(keyPrefix) }
         }
         return found
     }
@@ -131,14 +125,9 @@ extension KeyValueStore {
     }
 
     private mutating func removePieces(of keyPrefix: Bytes) {
-        let index = entries.lowerBound(of: keyPrefix)
-        while index < entries.count, entries[at: index].key.hasPrefix(keyPrefix) { entries.remove(at: index) }
+        for key in entries.keys(withPrefix: keyPrefix) { entries.set(nil, for: key) }
     }
 
     /// Whether a value refers to these pieces.
-    ///
-    /// - Complexity: O(`count`).
-    private func isUsed(_ keyPrefix: Bytes) -> Bool {
-        (0..<entries.count).contains { Manifest(entries[at: $0].value)?.keyPrefix == keyPrefix }
-    }
+    private func isUsed(_ keyPrefix: Bytes) -> Bool { entries.referenceCounts.contains(keyPrefix) }
 }

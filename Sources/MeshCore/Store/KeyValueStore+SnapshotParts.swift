@@ -13,8 +13,8 @@ extension KeyValueStore {
         guard var index = position else { return Bytes() }
         var writer = WireWriter()
         if index == 0 { writer.field(entries.count) }
-        while index < entries.count {
-            writer.fields(entries[at: index].key, entries[at: index].value)
+        for (key, value) in entries.all.elements(from: index) {
+            writer.fields(key.bytes, value)
             index += 1
             if writer.count >= byteLimit { break }
         }

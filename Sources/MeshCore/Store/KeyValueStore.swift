@@ -32,7 +32,7 @@ public struct KeyValueStore: Sendable, Hashable {
     /// A command in a session is applied once; reads are repeated, as they change nothing.
     ///
     /// - Returns: The ID of the request and its result; `nil` for bytes without a valid command.
-    /// - Complexity: O(log `count`), and O(`count`) if a key is new or removed; in a session see ``Sessions``.
+    /// - Complexity: O(log `count`); in a session see ``Sessions``.
     public mutating func apply(_ command: Bytes) -> Answer? {
         var reader = WireReader(command)
         guard let request = try? Request(from: &reader), reader.remaining == 0 else { return nil }
@@ -189,7 +189,7 @@ extension KeyValueStore: FieldListable, WireCodable {
     /// Lists the number of keys, every key with its value in the order of the keys, and the sessions.
     public func list<Sink: FieldSink>(into sink: inout Sink) {
         sink.field(entries.count)
-        for index in 0..<entries.count { sink.fields(entries[at: index].key, entries[at: index].value) }
+        for (key, value) in entries.all { sink.fields(key.bytes, value) }
         #if MUTANTS
         if Mutant.sessionsNotInSnapshot.isEnabled { return sink.field(Sessions(limit: sessions.limit)) }
         #endif
@@ -211,11 +211,11 @@ extension KeyValueStore: FieldListable, WireCodable {
         var last: Bytes?
         let count: Int = try reader.count(each: 2, limit: 1 << 24)
         // The count is not verified yet, so it may claim about a kilobyte.
-        if count > 0 { entries.reserveCapacity(min(count, 32)) }
+        if count > 0 { entries.reserveCapacity(min(count, 24)) }
         for _ in 0..<count {
             let key = try reader.bytes(limit: Self.keyByteLimit)
             if let last, !(last < key) { throw .invalid("a store whose keys are not in order") }
-            entries.append(try reader.bytes(limit: Self.valueByteLimit), for: key)
+            entries.set(try reader.bytes(limit: Self.valueByteLimit), for: key)
             last = key
         }
         sessions = try Sessions(from: &reader)

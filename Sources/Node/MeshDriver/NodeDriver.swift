@@ -67,6 +67,11 @@ where Log.Stable == Machine.Stable {
 
     @inlinable public var recordStore: Log { _read { yield store } }
 
+    /// Lends the record store for maintenance, which must commit no record that the machine waits for.
+    package mutating func withRecordStore<Failure: Error>(_ body: (inout Log) throws(Failure) -> Void) throws(Failure) {
+        try body(&store)
+    }
+
     /// The earliest deadline of a timer, on the clock of `ClockReading.elapsed`; `nil` without one.
     @inlinable
     public var nextDeadline: Instant? { deadlines.next }

@@ -102,6 +102,31 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
     /// Only a leader stores how many voters the group has had, so a power failure after a departure erases that.
     case onlyLeaderStoresVoterCount
 
+    // The faults of commit cc8c436f.
+
+    /// A peer that does not answer counts as having nothing for a node with a new disk.
+    case silenceCountsAsOffer
+    /// A sync relies on what the peers offered at the node's start.
+    case syncUsesOldRefill
+    /// A node is ready before it has applied the log of its group.
+    case readyBeforeLog
+    /// The disk of a Byzantine voter counts as replaceable, although the voter cannot start without it.
+    case neededDiskApproved
+    /// A channel that only one node has opened gets no other copy.
+    case channelKeepsOneCopy
+    /// A restore forgets how many copies a channel had.
+    case restoreForgetsCopies
+    /// A backup calls itself complete without the closed channels of other nodes.
+    case backupOmitsSilently
+    /// A node accepts new data until its disk is full.
+    case fullDiskAcceptsData
+    /// A member whose peers were all replaced acknowledges writes, and reports nothing.
+    case strandedMemberSilent
+    /// A voter that may have been rolled back votes once its peers have been silent for a while.
+    case silenceEndsVotingHold
+    /// A node that returns after deletions were forgotten brings the deleted keys back.
+    case forgottenDeletionsReturn
+
     /// The mutant that is enabled for the whole process.
     package nonisolated(unsafe) static var enabled: RuntimeMutant?
 

@@ -26,6 +26,8 @@ package enum Tab {
         package var link: RoomLink
         package var about: Bytes = Bytes()
         package var hasMedia: Bool = false
+        /// See `Gossip.Settings`; the library always asks for it, but recordings of cc8c436f replay without it.
+        package var keepsDeletions: Bool = false
         package var signalling: Signalling = .hub
         package var settings: Room.Network.Settings = Room.Network.Settings()
         /// A generator with a new seed for each start.

@@ -13,3 +13,13 @@ static inline int mesh_end_with_parent(void) { return prctl(PR_SET_PDEATHSIG, SI
 #include <linux/falloc.h>
 #include <linux/fs.h>
 extern int fallocate(int file, int mode, long offset, long count);
+
+// The time in seconds at which a file was created; 0 if its file system does not say.
+#include <linux/stat.h>
+#include <sys/syscall.h>
+static inline long mesh_birth_time(int folder, const char *path) {
+    extern long syscall(long number, ...);
+    struct statx status;
+    if (syscall(SYS_statx, folder, path, 0, STATX_BTIME, &status) != 0) return 0;
+    return status.stx_mask & STATX_BTIME ? status.stx_btime.tv_sec : 0;
+}

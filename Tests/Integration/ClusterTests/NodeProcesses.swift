@@ -10,6 +10,9 @@ final class NodeProcesses: Sendable {
     /// How often each operator error is repeated: once, or MESH_WRONG_STEPS times.
     static let rounds = 1...(ProcessInfo.processInfo.environment["MESH_WRONG_STEPS"].flatMap { Int($0) } ?? 1)
 
+    /// The options of nodes that store only the channels which a test puts on them.
+    static let manualCopies = ["--channel-copies", "1"]
+
     let names: [String]
     let folder: URL
     private let options: [String]

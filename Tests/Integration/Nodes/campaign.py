@@ -19,8 +19,9 @@ from oracle import Oracle, Violation
 
 # A careless operator sometimes destroys all that there was to read. More such runs than this test too little.
 UNTESTED_SHARE = 0.2
-# The last two seeds damage the log of a removed member, and stop a node whose first edit has failed.
-SAMPLE = "1..10,524,1739"
+# The last four seeds ask for the disk of a BFT voter, replace disks among frozen peers, damage the log of a removed
+# member, and stop a node whose first edit has failed.
+SAMPLE = "1,2,4..9,24,159,785,2608"
 # Whether these rules hold can depend on a warning that takes time to begin or to end, or on edits in transit.
 SLOW_RULES = {"unreported-loss", "backup-incomplete", "disagreement", "dwindled", "lasting-warning", "silently-stuck"}
 
@@ -146,7 +147,8 @@ def main() -> int:
 
         pool = ThreadPoolExecutor(options.jobs)
         try:
-            for number, run in enumerate(pool.map(job, work), 1):
+            # A pool would begin another run after the failure that ends the campaign.
+            for number, run in enumerate((pool.map if options.jobs > 1 else map)(job, work), 1):
                 title = f"seed {run.plan['seed']}: {run.verdict}"
                 simulated = max((event["time"] for event in run.result.events), default=0)
                 details = f"{plans.describe(run.plan)}; {simulated:.0f} s in {run.seconds:.1f} s"

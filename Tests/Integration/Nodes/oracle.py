@@ -34,6 +34,7 @@ class Oracle:
     def __init__(self, events: list[Event]) -> None:
         self.events = [{"since": position} | event | {"at": position} for position, event in enumerate(events)]
         self.end = len(events)
+        self.audit_marks = self.all("audit", "audited")
         careless = [event for event in self.all("discard", "haste") if not event.get("careful")]
         self.careless_from = careless[0]["at"] if careless else self.end
         beyond_tolerance = careless[1:] if careless and self.is_tolerated(careless[0]) else careless
@@ -72,11 +73,12 @@ class Oracle:
             found += self.check_channel(channel)
         found += self.check_agreement() + self.check_secrecy() + self.check_progress() + self.check_readiness()
         found += self.check_warnings() + self.check_redundancy() + self.check_headers() + self.check_usage()
+        found += self.check_claims() + self.check_neglect()
         return list(dict.fromkeys(found))
 
     def audit_of(self, event: Event) -> Event | None:
         """Returns the end of the audit to which an event belongs."""
-        following = self.all("audit", "audited", after=event["at"])
+        following = [mark for mark in self.audit_marks if mark["at"] > event["at"]]
         return following[0] if following and following[0]["event"] == "audited" else None
 
     def backup(self) -> Event:
@@ -173,7 +175,8 @@ class Oracle:
         """Treats a channel's copies as a read of each of its entries."""
         kind, scope = channel["kind"], channel["scope"]
         if kind != "channel" and channel["at"] > self.restored_from and scope not in self.backup()["closed"]:
-            return []
+            if not self.backup()["is_complete"]:
+                return []
         written = {write["value"] for write in self.all("write", before=channel["at"]) if write.get("scope") == scope}
         found = []
         for node, entries in (channel["copies"] or {"": []}).items():
@@ -248,6 +251,33 @@ class Oracle:
             if early < late
         ]
 
+    def check_claims(self) -> list[Violation]:
+        """A node that is ready with a new disk, or has synced, holds the items that were acknowledged before."""
+        found = []
+        for claim in self.all("holds"):
+            if not claim["held"]:
+                found.append(Violation("unavailable", f"{claim['node']} passes {claim['claim']}, but gives no count"))
+            for kind, count in claim["held"].items():
+                writes = [write for write in self.all("write", before=claim["since"]) if write["kind"] == kind]
+                due = sum(write.get("bulk", False) and write["status"] == 200 for write in writes)
+                if count < due and claim["members"] <= WITNESSES.get(kind, math.inf):
+                    text = f"{kind}: {claim['node']} passes {claim['claim']} with {count} of at least {due} items"
+                    found.append(Violation("early-sync" if claim["claim"] == "sync" else "early-ready", text))
+        return found
+
+    def check_neglect(self) -> list[Violation]:
+        found = [
+            Violation("stranded", f"{event['node']} acknowledges a write, reaches no member, and does not say so")
+            for event in self.all("returned")
+            if event["status"] == 200 and not event["is_linked"] and "no-member-reachable" not in event["problems"]
+        ]
+        for event in self.all("filled"):
+            if event["stopped"]:
+                found.append(Violation("disk-full", f"{event['kind']}: writes have stopped {event['stopped']}"))
+            elif "disk-nearly-full" not in event["problems"]:
+                found.append(Violation("disk-full", f"{event['kind']}: writes fail, and no node warns of its disk"))
+        return found
+
     def check_warnings(self) -> list[Violation]:
         found = [
             Violation("false-warning", f"{problem['node']} raises {problem['kind']}: {problem['text']}")
@@ -263,6 +293,10 @@ class Oracle:
                     found.append(Violation("late-warning", f"{problem['node']} synced, and then: {problem['text']}"))
         for event in self.all("unconfirmed", before=self.careless_from):
             found.append(Violation("false-warning", f"backup of a healthy cluster: {event['text']}"))
+        closed = {channel["scope"] for channel in self.all("channel") if channel["kind"] != "channel"}
+        for backup in self.all("backup", before=self.careless_from):
+            if backup.get("has_omissions") and closed <= set(backup["closed"]):
+                found.append(Violation("false-warning", f"backup omits data, although {backup['node']} reads all"))
         for audit in self.all("audited", before=min(self.careless_from, self.restored_from)):
             for name, node in audit["nodes"].items() if not audit["obstacle"] else []:
                 for kind, _, text in node["problems"]:
@@ -279,6 +313,10 @@ class Oracle:
         """Whether a warning of too few voters or copies may be true."""
         if kind == "voters-missing":
             return min(node["voters"] for node in audit["nodes"].values()) < self.most_voters(audit)
+        channels = [channel for channel in self.all("channel") if self.audit_of(channel) is audit]
+        single = [channel["scope"] for channel in channels if channel["kind"] != "channel" and channel["holders"] == 1]
+        if kind == "copies-missing" and any(scope in text for scope in single):
+            return True
         # The creator of a document may be gone, and the operator adds no node to a channel that it has removed.
         return kind == "copies-missing" and "closed" in text and bool(self.all("discard", before=audit["at"]))
 
@@ -287,7 +325,11 @@ class Oracle:
 
     def check_redundancy(self) -> list[Violation]:
         """Voters and the copies of an open channel do not dwindle to a single point of failure without a warning."""
-        found = []
+        found = [
+            Violation("few-copies", "{kind} {scope}: {holders} of {members} nodes have it; none warns".format(**count))
+            for count in self.all("copies")
+            if reports.lacks_copies(count)
+        ]
         for audit in self.all("audited", before=self.restored_from):
             nodes = audit["nodes"].values()
             warnings = {kind for node in nodes for kind, _, _ in node["problems"]}

@@ -30,22 +30,33 @@ HARMLESS = {"stop": 3, "start": 2, "restart": 2, "pause": 3, "sync": 2, "move": 
 HARMFUL = {"empty": 5, "roll-back": 4, "corrupt": 2, "leave": 4, "remove": 3, "revoke": 1}
 # The steps in which a new node may join.
 ARRIVALS = {"join", "watch-newcomer", "leave", "remove", "revoke", "recover", "replace-creator", "cut-departure"}
-ARRIVALS |= {"leave-beside-failure"}
+ARRIVALS |= {"leave-beside-failure", "add-node", "replace-node", "replace-peers"}
 # About the virtual time that a step takes, so that the faults fall among the steps.
 SECONDS_PER_STEP = 1.5
+# How many items of each kind take several rounds to transfer. A refill asks for 64 at a time.
+BULK = {"store": 200, "gossip": 300, "channel": 100, "dht": 140, "vault": 70}
 
 
 def generate(seed: int, has_old: bool = False) -> Plan:
     """With an old release, the cluster begins with some or all nodes on it, and is upgraded one node at a time."""
-    rng = random.Random(seed)
+    # Every third seed strains a cluster, and the others cause accidents. Each family numbers its own plans, so that
+    # a new theme in one leaves those of the other as they are.
+    is_strain = seed % 3 == 0
+    number = seed // 3 if is_strain else seed - seed // 3
+    rng = random.Random(f"strain {number}" if is_strain else number)
     themes = {mixed: 20, ambush: 8, maintenance: 26, incidents: 28, chore: 4, relocation: 5, haste: 5, crowd: 4}
     themes |= {ambush: 0, incidents: 32, chore: 0, crowd: 0} if has_old else {}
+    if is_strain:
+        themes = {rollout: 26, outage: 14, approval: 12, busy: 10, archive: 12, unheard: 6, absence: 8}
+        themes |= {stranding: 4, shortage: 8}
     theme = rng.choices(list(themes), list(themes.values()))[0]
-    is_bft = theme not in (crowd, haste, ambush, chore) and rng.random() < 0.18
+    is_bft = not is_strain and theme not in (crowd, haste, ambush, chore) and rng.random() < 0.18
     size = rng.choices([3, 4, 5, rng.randint(6, 8)], [75 * (theme is not haste), 11, 10, 4 * (theme is mixed)])[0]
     size = rng.randint(9, 14) if theme is crowd else min(max(size, 4), 7) if is_bft else size
     plan: Plan = {
         "seed": seed,
+        "number": number,
+        "theme": theme.__name__,
         "size": size,
         "bft": is_bft,
         "max_peers": rng.randint(4, 6) if not is_bft and rng.random() < (0.5 if size > 4 else 0.15) else 0,
@@ -65,13 +76,29 @@ def generate(seed: int, has_old: bool = False) -> Plan:
         # The DHT's quota in bytes, or 0 for the default.
         "quota": 0,
         "timeline": [f'at 0s fault "short transfers" on n{rng.randint(1, size)}'] if rng.random() < 0.25 else [],
+        # The latency and bandwidth between nodes, if they are farther from each other than from the operator.
+        "peer_latency": 0,
+        "peer_bandwidth": 0,
+        # How many items of each kind one load writes, their size, and whether more are written during the steps.
+        "bulk": {},
+        "bulk_size": 0,
+        "has_traffic": False,
+        # The bytes of each disk, and how many founders are admins; 0 for no limit.
+        "capacity": 0,
+        "admins": 0,
+        # When the clocks of all nodes move on, and by how many days.
+        "leap": None,
     }
+    if is_strain:
+        strain(rng, plan)
     steps = theme(rng, plan)
+    size = plan["size"]
+    plan["old"] = min(plan["old"], size)
     if "roll-back" in (actions := [step["do"] for step in steps]):
         snapshot = make_step(rng, "snapshot", True, steps[actions.index("roll-back")]["rolling"])
         steps.insert(rng.randint(0, actions.index("roll-back")) // 2, snapshot)
     plan["steps"] = [make_step(rng, "write", True), *upgrade(rng, plan), *steps]
-    plan["hosts"] = size + min(2, sum(action in ARRIVALS for action in actions))
+    plan["hosts"] = size + min(2, sum(action in ARRIVALS for action in actions)) + (theme is stranding)
     # These take a Byzantine voter out, or may end in a recovery.
     plan["hosts"] = max(plan["hosts"], size + (is_bft or not plan["careful"]))
     has_faults = rng.random() < (0.9 if theme is mixed else 0.35)
@@ -188,6 +215,94 @@ def crowd(rng: random.Random, plan: Plan) -> list[Step]:
     return draw(rng, plan, {"pause": 3, "stop": 1}, 1) + draw(rng, plan, second, 1)
 
 
+def strain(rng: random.Random, plan: Plan) -> None:
+    """Few kinds of data, and a careful operator who is close enough to see a node between two of its round trips."""
+    plan |= {"careful": True, "rounds": 0, "latency": 1, "bandwidth": 0, "peer_latency": rng.choice([8, 40, 40])}
+    plan["kinds"] = plan["kinds"] if plan["old"] else [rng.choice(plan["kinds"])]
+    plan["options"] = [name for name in plan["options"] if name not in ("few-copies", "large", "lifetimes")]
+
+
+def careful_steps(rng: random.Random, *actions: str) -> list[Step]:
+    return [make_step(rng, action, True, is_rolling=True) for action in actions]
+
+
+def add_bulk(rng: random.Random, plan: Plan, kinds: list[str]) -> None:
+    kind = rng.choice(kinds)
+    plan |= {"bulk": {kind: BULK[kind]}, "bulk_size": rng.choice([0, 3000]), "segment": 262144}
+    plan |= {"peer_bandwidth": rng.choice([0, 256]), "has_traffic": rng.random() < 0.5}
+
+
+def keep_kinds(plan: Plan, *kinds: str) -> None:
+    plan["kinds"] = [kind for kind in plan["kinds"] if kind in kinds] or [kinds[0]]
+
+
+def rollout(rng: random.Random, plan: Plan) -> list[Step]:
+    """An operator who trusts only /health replaces disks or nodes among slow peers."""
+    action = rng.choices(["replace-disk", "replace-node", "add-node"], [6, 1, 3])[0]
+    # A closed channel may have a single member, and the vault needs the keys of its owners.
+    kinds = ["store", "gossip", "dht", *(["channel", "vault"] if action == "replace-disk" else [])]
+    keep_kinds(plan, *kinds)
+    add_bulk(rng, plan, [*kinds, "store", "dht"])
+    count = 1 if action == "add-node" else rng.choice([1, 2, 3])
+    return careful_steps(rng, "load", "prepare-rollout", *[action] * count)
+
+
+def outage(rng: random.Random, plan: Plan) -> list[Step]:
+    add_bulk(rng, plan, [*BULK, "dht"])
+    return careful_steps(rng, "catch-up")
+
+
+def approval(rng: random.Random, plan: Plan) -> list[Step]:
+    """The operator destroys whatever `mesh status --can-lose` approves."""
+    if rng.random() < 0.3:
+        plan |= {"bft": True, "size": 4, "max_peers": 0}
+    action = "lose-disk" if plan["bft"] else rng.choice(["lose-disk", "lose-node"])
+    plan["admins"] = rng.randint(0, 2) if action == "lose-node" else 0
+    return [make_step(rng, action, True)]
+
+
+def busy(rng: random.Random, plan: Plan) -> list[Step]:
+    """Ordinary steps and faults, during which clients go on writing."""
+    plan |= {"bulk": dict.fromkeys(["store", "gossip", "dht"], 0), "has_traffic": True}
+    del plan["rounds"]
+    return draw(rng, plan, HARMFUL | {"restart": 2, "move": 1, "join": 1, "backup": 4}, 2)
+
+
+def archive(rng: random.Random, plan: Plan) -> list[Step]:
+    """A backup of channels that not every node has, and a restore on one node that others join."""
+    plan["kinds"] = plan["kinds"] if plan["old"] else [rng.choice(["channel", "closed", "document"])]
+    plan["options"] += ["small-groups", "regrowth"]
+    return careful_steps(rng, "write", "count-copies", "backup")
+
+
+def unheard(rng: random.Random, plan: Plan) -> list[Step]:
+    keep_kinds(plan, "store")
+    plan["size"] = 3 if plan["size"] == 4 else plan["size"]
+    return careful_steps(rng, "roll-back-unheard")
+
+
+def absence(rng: random.Random, plan: Plan) -> list[Step]:
+    """A member is away for less or more than the ten days for which the gossip state remembers a deletion."""
+    plan["bulk"] = {"gossip": 6, rng.choice(["store", "dht", "vault"]): 4}
+    # Late enough for the steps before it.
+    plan["leap"] = {"at": 12 + 10 * plan["old"], "days": rng.choice([7, 14, 21, 60])}
+    return careful_steps(rng, "load", "stay-away")
+
+
+def stranding(rng: random.Random, plan: Plan) -> list[Step]:
+    keep_kinds(plan, "store", "gossip")
+    plan |= {"size": rng.choice([2, 2, 3]), "timeline": [], "options": ["deletes"], "peer_latency": 8}
+    return careful_steps(rng, "replace-peers")
+
+
+def shortage(rng: random.Random, plan: Plan) -> list[Step]:
+    """Disks of one size, which fill together."""
+    kind = rng.choice(["store", "store", "gossip", "dht", "vault"])
+    plan |= {"bulk": {kind: 0}, "bulk_size": 60_000 if kind == "dht" else rng.choice([100_000, 250_000])}
+    plan |= {"capacity": rng.choice([8, 12]) << 20, "peer_latency": 1, "segment": rng.choice([32768, 262144])}
+    return careful_steps(rng, "fill-disks")
+
+
 def upgrade(rng: random.Random, plan: Plan) -> list[Step]:
     actions = []
     for _ in range(plan["old"]):
@@ -199,4 +314,5 @@ def describe(plan: Plan) -> str:
     cluster = f"{plan['size']} {'BFT' if plan['bft'] else 'Raft'} nodes"
     cluster += " in an overlay" if plan["max_peers"] else ""
     cluster += f", {plan['old']} of the old release" if plan["old"] else ""
-    return f"{cluster}, {'careful' if plan['careful'] else 'careless'}, {' '.join(plan['kinds'])}"
+    kinds = " ".join(dict.fromkeys([*plan["kinds"], *plan["bulk"]]))
+    return f"{plan['theme']}, {cluster}, {'careful' if plan['careful'] else 'careless'}, {kinds}"

@@ -64,3 +64,11 @@ def of_event(event: dict[str, Any]) -> frozenset[str]:
         return EVERYTHING
     warnings = "\n".join(line for line in event["text"].splitlines() if event["status"] or "warning" in line)
     return EVERYTHING if re.search(r"could not (be )?ask|did not answer", warnings) else named(warnings)
+
+
+def lacks_copies(count: dict[str, Any]) -> bool:
+    """Whether a channel has too few copies, and no node says so. Only its creator can give a closed one a third."""
+    wanted = min(3 if count["kind"] == "channel" else 2, count["members"])
+    # A warning names the first few channels.
+    is_reported = any(re.search(rf"\b{count['scope']}\b| and \d+ more", text) for text in count["warnings"])
+    return 0 < count["holders"] < wanted and not is_reported

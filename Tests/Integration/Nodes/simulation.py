@@ -1,6 +1,7 @@
 """Runs one plan in the simulator, and returns the operator's journal."""
 
 import compileall
+import itertools
 import json
 import os
 import pathlib
@@ -36,10 +37,10 @@ cluster
   run process "{variables} exec /usr/bin/python3 -S $MESH_FILES/hosts/agent.py"
 
 network
-  latency {shortest}us..{latency}ms{limit}
+  latency {shortest}us..{latency}ms{limit}{links}
 
 disk
-  write 20us..200us  fsync 200us..3ms  torn-writes on
+  write 20us..200us  fsync 200us..3ms  torn-writes on{space}
 
 workload process "exec /usr/bin/python3 -S $MESH_FILES/hosts/operate.py $MESH_FILES/plans/{name}"
   clients 1
@@ -66,14 +67,27 @@ def prepare(files: pathlib.Path, node: str, old: str | None) -> None:
         shutil.copy(old, files / "old-mesh")
 
 
+def peer_links(plan: Plan) -> str:
+    """Names each pair, because the link from a node to itself is also that of its clients."""
+    conditions = f"latency {500 * plan['peer_latency']}us..{plan['peer_latency']}ms"
+    conditions += f" bandwidth {plan['peer_bandwidth']}KiB/s" if plan["peer_bandwidth"] else ""
+    pairs = itertools.combinations(range(1, plan["hosts"] + 1), 2)
+    return "".join(f"\n  link n{first} <-> n{second} {conditions}" for first, second in pairs)
+
+
 def scenario(plan: Plan, files: pathlib.Path, name: str) -> str:
+    lines = list(plan["timeline"])
+    if leap := plan["leap"]:
+        lines.append(f"at {leap['at']}s clock all jump +{24 * leap['days']}h")
     details = {
         "variables": "SWIFT_BACKTRACE=enable=no" + (f" MESH_BUG={plan['mutant']}" if plan.get("mutant") else ""),
         "shortest": 200 * plan["latency"],
         "limit": f"  bandwidth {plan['bandwidth']}KiB/s" if plan["bandwidth"] else "",
+        "links": peer_links(plan) if plan["peer_latency"] else "",
+        "space": f"  capacity {plan['capacity']}B" if plan["capacity"] else "",
     }
     text = SCENARIO.format(files=files, name=name, **details, **plan)
-    return text + ("\n  ".join(["\ntimeline", *plan["timeline"]]) if plan["timeline"] else "")
+    return text + ("\n  ".join(["\ntimeline", *lines]) if lines else "")
 
 
 def invoke(command: list[str], plan: Plan, files: pathlib.Path, model: str = "") -> tuple[int, str]:
@@ -83,7 +97,7 @@ def invoke(command: list[str], plan: Plan, files: pathlib.Path, model: str = "")
     (file := path.with_suffix(".mesh")).write_text(scenario(plan, files, path.name) + model)
     # Hosts inherit some variables, and a run repeats only with the same ones.
     environment = {"PATH": "/usr/bin:/bin", "HOME": "/", "LD_LIBRARY_PATH": os.environ.get("LD_LIBRARY_PATH", "")}
-    command = [*command, str(file), "--seeds" if model else "--seed", str(plan["seed"])]
+    command = [*command, str(file), "--seeds" if model else "--seed", str(plan["number"])]
     done = subprocess.run(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
     return done.returncode, done.stdout.decode(errors="replace")
 

@@ -29,7 +29,7 @@ def append(value, node="a", kind="channel"):
 
 
 def channel(kind="channel", **copies):
-    return event("channel", kind=kind, scope="c", copies=copies)
+    return event("channel", kind=kind, scope="c", copies=copies, holders=len(copies))
 
 
 def discard(node="a", careful=False, way="roll-back", can_answer=False):
@@ -236,6 +236,59 @@ class OracleTests(unittest.TestCase):
         self.check("", *saved, event("restore", name="f", failure=""), *audit(read("1")))
         self.check("backup-incomplete", *saved, event("restore", name="f", failure=""), *audit(read(None)))
         self.check("restore-fails", *saved, event("restore", name="f", failure="damaged"))
+
+    def test_a_complete_backup_has_the_closed_channels_of_other_nodes(self):
+        restored = [event("restore", name="f", failure=""), *audit(channel("closed"))]
+        for is_complete, closed, rules in (
+            (True, [], "backup-incomplete"),
+            (False, [], ""),
+            (False, ["c"], "backup-incomplete"),
+        ):
+            backup = event("backup", name="f", closed=closed, is_complete=is_complete)
+            self.check(rules, append("1", kind="closed"), backup, *restored)
+
+    def test_a_backup_omits_only_what_its_node_cannot_read(self):
+        for closed, rules in (([], ""), (["c"], "false-warning")):
+            self.check(rules, event("backup", node="a", closed=closed, has_omissions=True), *audit(channel("closed")))
+
+    def test_a_node_that_passes_a_probe_or_a_sync_holds_what_was_acknowledged_before(self):
+        def holds(count, claim="sync", **more):
+            return event("holds", node="a", claim=claim, held={"dht": count}, members=3) | more
+
+        writes = [write("1", bulk=True), write("2", bulk=True), write("3", status=504, bulk=True)]
+        self.check("", *writes, write("4", "store", bulk=True), holds(2))
+        self.check("early-sync", *writes, holds(1))
+        self.check("early-ready", *writes, holds(1, "/health"))
+        self.check("", *writes, holds(1, since=1))
+        self.check("", *writes, holds(1, members=9))
+        self.check("unavailable", holds(0, held={}))
+
+    def test_a_channel_has_enough_copies_or_a_warning_that_names_it(self):
+        def copies(kind, holders, *warnings, members=4):
+            return event("copies", kind=kind, scope="c", holders=holders, members=members, warnings=warnings)
+
+        self.check("", copies("channel", 3), copies("document", 2), copies("channel", 1, members=1))
+        self.check("few-copies", copies("channel", 2))
+        self.check("few-copies", copies("document", 1, "too few copies of channel d"))
+        self.check("", copies("document", 1, "too few copies of channel c"))
+
+    def test_a_warning_of_a_single_copy_may_last_while_it_is_true(self):
+        for kind, nodes, rules in (("closed", "a", ""), ("closed", "ab", "lasting-warning")):
+            events = audit(channel(kind, **{node: [] for node in nodes}))
+            events[-1]["nodes"]["a"]["problems"] = [["copies-missing", "channels", "channel c"]]
+            self.check(rules, *events)
+
+    def test_a_member_that_returns_links_or_refuses_writes_or_warns(self):
+        stranded = event("returned", node="a", status=200, is_linked=False, problems=[])
+        self.check("stranded", stranded)
+        for change in ({"status": 503}, {"is_linked": True}, {"problems": ["no-member-reachable"]}):
+            self.check("", stranded | change)
+
+    def test_full_disks_raise_an_alarm_and_stop_no_node(self):
+        filled = event("filled", kind="store", stopped=[], problems=["disk-nearly-full"])
+        self.check("", filled)
+        self.check("disk-full", filled | {"stopped": ["a"]})
+        self.check("disk-full", filled | {"problems": []})
 
     def test_a_run_that_tests_nothing_does_not_hold(self):
         self.assertEqual([violation.rule for violation in Oracle([]).judge()], ["unfinished"])

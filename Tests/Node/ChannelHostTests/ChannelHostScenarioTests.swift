@@ -58,6 +58,17 @@ struct ChannelHostScenarioTests {
         #expect(result.verdict == .held, "\(summary(of: result))")
     }
 
+    @Test("A channel that one node uses survives its disk, and does not return to a node that has deleted it")
+    func copies() throws {
+        let timeline = [
+            "at 3s  fault \"edits its notes\" on n2 for 300ms", "at 6s  fault \"deletes the notes\" on n3 for 300ms",
+            "at 8s  fault \"disk wiped\" on n2 for 300ms", "at 15s  fault \"disk wiped\" on n3 for 300ms",
+        ]
+        let facts = ["n1 notes == yes", "n2 notes == yes", "n3 notes == no"]
+        let result = try report(timeline, expect: facts.map { "at end: \($0)" })
+        #expect(result.verdict == .held, "\(summary(of: result))")
+    }
+
     @Test("The checker finds the edits that are lost with all disks")
     func lostEdits() throws {
         let wipes = (1...3).map { "at 6s  fault \"disk wiped\" on n\($0) for 300ms" }

@@ -13,6 +13,8 @@ struct Cluster {
 
         var outcomes: [UInt64: DHT.Outcome] = [:]
         var changes: [String] = []
+        /// The locations that nodes have asked each other for.
+        var targets: [Hash256] = []
         var awaited: [UInt64] = []
 
         var wantsStop: Bool { !awaited.isEmpty && awaited.allSatisfy { outcomes[$0] != nil } }
@@ -24,6 +26,7 @@ struct Cluster {
             case .output(.done(let id, let outcome)): outcomes[id] = outcome
             case .output(.changed(_, let record)): changes.append(record?.value?.description ?? "absent")
             case .output(.interrupted): changes.append("interrupted")
+            case .send(.find(let find), to: _): targets.append(find.target)
             default: break
             }
         }

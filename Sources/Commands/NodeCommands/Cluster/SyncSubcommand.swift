@@ -9,13 +9,17 @@ enum SyncSubcommand {
         group: .cluster,
         summary: "wait until a running node has caught up, and report what it has",
         operands: "FOLDER",
-        options: [Option(name: "--peer", value: "NODE", summary: "the id or folder of one peer (default: all peers)")],
+        options: [
+            Option(name: "--peer", value: "NODE", summary: "the id or folder of one peer (default: all peers)"),
+            Option(name: "--without", value: "NODE,...", summary: "stop waiting for these members and their data"),
+        ],
         details: """
             Returns when the node has applied every previously committed entry of the replicated log, and its gossip
             state and channels match those of its connected peers. The exchange starts at once. A channel that is
             damaged or unwritable is a failure, and damage that the node has repaired is reported once.
-            A connected member whose log has diverged is a failure too, and so is data of any kind that the node has
-            yet to fetch after its start.
+            A connected member whose log has diverged is a failure too, and so is one that does not answer, or holds
+            data that the node has yet to fetch. A member that is down only causes a warning, unless the node has lost
+            its disk. It then is not ready until that member answers, is removed, or is named in --without.
             """,
         exitStatuses: [
             .success: "the node is up to date",
@@ -30,7 +34,12 @@ enum SyncSubcommand {
     private static func run(_ arguments: Arguments) async throws -> ExitStatus {
         guard arguments.operands.count == 1 else { throw UsageError("\"mesh sync\" needs one folder") }
         let folder = NodeFolder(arguments.operands[0])
-        let query = try arguments.value("--peer").map { "?peer=\(try NodeID(operand: $0))" } ?? ""
+        var parameters: [String] = try arguments.value("--peer").map { ["peer=\(try NodeID(operand: $0))"] } ?? []
+        if let names = arguments.value("--without")?.split(separator: ",", omittingEmptySubsequences: false) {
+            let nodes: [String] = try names.map { "\(try NodeID(operand: String($0)))" }
+            parameters.append("without=" + nodes.joined(separator: ","))
+        }
+        let query: String = parameters.isEmpty ? "" : "?" + parameters.joined(separator: "&")
         var client = try await folder.connect()
         if !query.isEmpty { try client.requireCheckedParameters() }
         let report = try JSON(parsing: client.expect("POST", "/sync" + query))
@@ -45,6 +54,10 @@ enum SyncSubcommand {
             """)
         if let nodes = report["separateLogs"]?.strings, !nodes.isEmpty {
             Terminal.error("mesh: warning: \(SeparateLogMonitor.warning(about: nodes))")
+        }
+        if let nodes = report["unheard"]?.strings, !nodes.isEmpty {
+            let names: String = nodes.joined(separator: ", ")
+            Terminal.error("mesh: warning: no answer from \(names), which may hold data that this node lacks")
         }
         let dataProblems = ["logProblems", "stateProblems"].flatMap { report[$0]?.strings ?? [] }
         for problem in dataProblems { Terminal.error("mesh: \(Mesh.Problem.escaped(problem))") }

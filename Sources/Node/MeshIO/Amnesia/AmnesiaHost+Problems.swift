@@ -13,6 +13,8 @@ extension Mesh.Problem.Kind {
     static let peerLogLost: Self = Self("peer-log-lost")
     /// The only voter does not lead, because its folder may be from before other nodes joined.
     static let awaitingMembers: Self = Self("awaiting-members")
+    /// A voter does not vote, because its folder is a copy and other voters have not answered.
+    static let awaitingVoters: Self = Self("awaiting-voters")
     /// A member was recovered and continues as another cluster, so this node accepts no writes.
     package static let memberRecovered: Self = Self("member-recovered")
     /// The node's log has another history than the cluster's, and the node has left Raft until an operator intervenes.
@@ -28,7 +30,10 @@ extension AmnesiaHost {
     func publish(_ notice: AmnesiaGuard.Notice) {
         let text = text(of: notice)
         switch notice {
-        case .logLost: problems.raise(.logLost, text)
+        case .logLost:
+            problems.raise(.logLost, text)
+            // A disk that fails here fails the log's next write too, and the next start notices the loss again.
+            try? RefillMarker(in: folder).create()
         case .unrepairable:
             if problems.current.contains(where: { $0.kind == .logLost }) { problems.raise(.logLost, text) }
         case .repaired: problems.clear(.logLost)
@@ -38,6 +43,8 @@ extension AmnesiaHost {
         case .newCluster(isSuspicious: false): problems.report(.firstStartUnconfirmed, text)
         case .awaitsMembers: problems.report(.awaitingMembers, text)
         case .forgottenPeer, .unmetPeers: problems.raise(.awaitingMembers, text)
+        case .awaitsVoters: problems.raise(.awaitingVoters, text)
+        case .votersSettled: problems.clear(.awaitingVoters)
         case .membersSettled: problems.clear(.awaitingMembers)
         case .newCluster, .lateDetection, .majorityRolledBack: problems.raiseUntilAcknowledged(.writesMayBeLost, text)
         case .memberRecovered(nil): problems.clear(.memberRecovered)
@@ -53,7 +60,7 @@ extension AmnesiaHost {
     private func text(of notice: AmnesiaGuard.Notice) -> String {
         func list(_ peers: [NodeID]) -> String { peers.map(\.description).joined(separator: ", ") }
         return switch notice {
-        case .repaired, .firstStartSettled, .membersSettled, .peerConverged, .strangerGone: ""
+        case .repaired, .firstStartSettled, .membersSettled, .votersSettled, .peerConverged, .strangerGone: ""
         case .logLost(let evidence, let impasse): Self.text(of: evidence, impasse)
         case .unrepairable: "this node's log was emptied or rolled back, and no leader can repair it"
         case .peerLogLost(let peer):
@@ -84,6 +91,10 @@ extension AmnesiaHost {
             "this node's log is a copy that has never met \(list(peers)), so it "
                 + "may be from before they joined, and the node does not serve the store. Start them, or if they are "
                 + "gone for good, run \"mesh keys FOLDER --revoke KEY\" with each key in the file \"trusted\""
+        case .awaitsVoters(let peers):
+            "this node's log is a copy and may lack acknowledged writes, so it waits for \(list(peers)) before it "
+                + "votes. Start them; if they are gone for good, or the copy is the latest, run \"mesh sync FOLDER "
+                + "--without NODE\" for each"
         case .lateDetection:
             "this node took part in the cluster before a peer revealed that its log had lost data; "
                 + "if it helped to elect a leader, acknowledged writes may be lost"

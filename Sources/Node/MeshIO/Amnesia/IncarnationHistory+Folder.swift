@@ -1,3 +1,4 @@
+import CLinux
 import Glibc
 package import MeshCore
 
@@ -18,7 +19,10 @@ extension IncarnationHistory {
         }
         var status = stat()
         let stamp = unsafe stat(path, &status) == 0 ? FolderStamp(of: folder) : nil
-        let place = stamp.map { (stamp: $0, changed: Int64(status.st_ctim.tv_sec)) }
+        // A change of the owner, as Kubernetes makes at each mount, is no sign of a copy.
+        let birth: Int = unsafe mesh_birth_time(AT_FDCWD, path)
+        let changed: Int = birth > 0 ? max(birth, status.st_mtim.tv_sec) : status.st_ctim.tv_sec
+        let place = stamp.map { (stamp: $0, changed: Int64(changed)) }
         do { try self.init(file: content, owner: owner, place: place) } catch {
             throw .configuration("\(folder): \(Self.explain(error, at: path, as: owner))")
         }

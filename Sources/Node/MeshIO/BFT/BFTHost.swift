@@ -17,7 +17,7 @@ package final class BFTHost: Sendable {
     }
 
     let id: NodeID
-    private let settings: Mesh.BFTSettings
+    let settings: Mesh.BFTSettings
     private let state: Mutex<State> = Mutex(State())
 
     init(_ settings: Mesh.BFTSettings, id: NodeID) { (self.settings, self.id) = (settings, id) }
@@ -65,6 +65,7 @@ package final class BFTHost: Sendable {
             BFT.Node($0.node, genesis: genesis, settings: settings.machineSettings, nonce: $0.seed)
         }
         definition.limitsEachPeer = true
+        definition.reclaim = { [self] in hastenCheckpoint($0, $1, on: $2) }
         let divergence = services.configuration.folder.map { BFTDivergence(in: $0) }
         definition.observe = { [self] in observe($0, divergence, notifier, alarm) }
         definition.admits = { [self] message, peer in

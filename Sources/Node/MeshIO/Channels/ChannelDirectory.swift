@@ -70,7 +70,7 @@ package enum ChannelDirectory {
     }
 
     /// Replaces a file durably, and leaves no part of the new one on a full disk.
-    static func replace(_ path: String, with content: [UInt8]) throws(FileError) {
+    package static func replace(_ path: String, with content: [UInt8]) throws(FileError) {
         do { try WholeFile.replace(path, with: content) } catch {
             try? remove(path + ".new")
             throw error

@@ -19,7 +19,7 @@ package struct NativeChannelPlatform: ChannelPlatform {
 
     init(_ host: ChannelHost) {
         (self.host, identity) = (host, host.identity)
-        copyTargetPath = host.configuration.folder.map { "\($0)/channel-copies" }
+        copyTargetPath = host.configuration.folder.map { "\($0)/\(ChannelCopyTarget.fileName)" }
     }
 
     var plan: ChannelHostPlan {
@@ -27,7 +27,15 @@ package struct NativeChannelPlatform: ChannelPlatform {
         return ChannelHostPlan(
             id: configuration.node.id, key: identity?.publicKey, configured: configuration.node.peers,
             isStoring: configuration.folder != nil, operationTimeout: configuration.operationTimeout,
-            compactionDelay: configuration.channels.compactionDelay, bridgeFanout: RoomHost.fanout)
+            compactionDelay: configuration.channels.compactionDelay, bridgeFanout: RoomHost.fanout, copies: copies)
+    }
+
+    /// A node without a folder is no lasting copy, and in-process nodes share one machine.
+    private var copies: Int {
+        #if MUTANTS
+        if RuntimeMutant.channelKeepsOneCopy.isEnabled { return 1 }
+        #endif
+        return host.configuration.folder == nil || identity == nil ? 1 : host.configuration.channelCopies
     }
 
     package var now: ClockReading { SystemClock.now }

@@ -48,6 +48,8 @@ extension SharedChannel {
         package let syncProblem: String?
         /// Why a read may lack edits that other nodes are known to have, and what to do about it.
         public let readWarning: String?
+        /// Whether any node is known to be a member.
+        package let exists: Bool
         /// Whether syncing is paused on this node.
         public let isPaused: Bool
         /// The number of online members, including this node.
@@ -95,6 +97,7 @@ extension SharedChannel {
             checkpoint = node.checkpoint
             syncProblem = channel.syncProblem
             readWarning = channel.readWarning
+            exists = channel.exists
             warnings = channel.warnings.sorted()
             isPaused = channel.isPaused
             lastSyncTimes = Dictionary(uniqueKeysWithValues: channel.lastSyncTimes.map { ($0.key, $0.value) })

@@ -77,7 +77,9 @@ public struct SharedChannel: Sendable {
         completion: @escaping ChannelHost.Request.AppendCompletion
     ) {
         let deadline = SystemClock.now.elapsed + host.configuration.operationTimeout
-        host.post(.append(name, edits, others: durability.others, deadline: deadline, completion))
+        let request: ChannelHost.Request = .append(
+            name, edits, others: durability.others, deadline: deadline, completion)
+        if let admitted = host.configuration.space.admit(request) { host.post(admitted) }
     }
 
     /// Asks the online members which edits they have stored, and waits up to a second for their answers.

@@ -9,6 +9,8 @@ package struct ControlClient: ~Copyable {
     /// The timeout that the caller chose, which also applies between the lines of a stream.
     private let timeout: Interval?
     private var input: ArraySlice<UInt8> = []
+    /// The response to a write that the node refused before it was complete.
+    private var earlyRefusal: Response?
     private var buffer: [UInt8] = [UInt8](repeating: 0, count: 64 << 10)
 
     package struct Response: Sendable {
@@ -76,9 +78,18 @@ package struct ControlClient: ~Copyable {
         return try exchange(method, path, body)
     }
 
-    /// Sends a request to a route whose limit is above the usual one.
-    package mutating func request(largeBody body: [UInt8], _ method: String, _ path: String) throws -> Response {
-        try exchange(method, path, body)
+    /// Sends a request of any size that changes something, without waiting for ``finishWrite()``.
+    package mutating func beginWrite(_ method: String, _ path: String, _ body: [UInt8]) throws {
+        earlyRefusal = try send(method, path, body)
+    }
+
+    /// Returns the response to ``beginWrite(_:_:_:)``.
+    package mutating func finishWrite() throws -> Response {
+        if let refusal = earlyRefusal.take() { return refusal }
+        do { return try readResponse(try readHead()) } catch let failure as Failure {
+            throw Failure(
+                status: nil, reason: "\(failure.reason); the outcome is unknown: the request may still take effect")
+        }
     }
 
     /// Stores a value if the key has the expected one.
@@ -147,13 +158,12 @@ package struct ControlClient: ~Copyable {
 
 extension ControlClient {
     private mutating func exchange(_ method: String, _ path: String, _ body: [UInt8]) throws -> Response {
-        if let refusal = try send(method, path, body) { return refusal }
-        do {
+        guard method != "GET" else {
+            if let refusal = try send(method, path, body) { return refusal }
             return try readResponse(try readHead())
-        } catch let failure as Failure where method != "GET" {
-            throw Failure(
-                status: nil, reason: "\(failure.reason); the outcome is unknown: the request may still take effect")
         }
+        try beginWrite(method, path, body)
+        return try finishWrite()
     }
 
     private mutating func receive(_ path: String, _ content: (ArraySlice<UInt8>) throws -> Bool) throws {

@@ -92,13 +92,14 @@ extension ControlServer {
         }
 
         func run() {
-            for descriptor in [server.wakeup.descriptor] + pools.map(\.listener.descriptor) { register(descriptor) }
+            poller.add(server.wakeup, tag: UInt64(server.wakeup.descriptor))
+            for pool in pools { register(pool.listener.descriptor) }
             let period = min(.seconds(1), pools.map { $0.limits.headTime / 2 }.min() ?? .seconds(1))
             var lastCheck = now
             while !isStopping || !connections.isEmpty {
                 let count = poller.wait(connections.isEmpty && pausedListeners.isEmpty ? .seconds(60) : period)
                 now = SystemClock.now.elapsed
-                for index in 0..<count { handle(poller[index]) }
+                server.mesh.mailbox.batch { for index in 0..<count { handle(poller[index]) } }
                 takeReplies()
                 if now - lastCheck >= period {
                     lastCheck = now
@@ -122,9 +123,7 @@ extension ControlServer {
 
         private func handle(_ event: Poller.Readiness) {
             let descriptor = Int32(truncatingIfNeeded: event.tag)
-            if descriptor == server.wakeup.descriptor {
-                server.wakeup.reset()
-            } else if let connection = connections[descriptor] {
+            if let connection = connections[descriptor] {
                 serve(connection, isReadable: event.isReadable)
             } else if let pool = pools.first(where: { $0.listener.descriptor == descriptor }) {
                 accept(into: pool)

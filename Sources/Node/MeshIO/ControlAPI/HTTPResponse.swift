@@ -57,6 +57,7 @@ package struct HTTPResponse: Sendable {
         case .tooLarge, .refused: 413
         case .switchedOff: 404
         case .configuration where error.isForbidden: 403
+        case .configuration where error.isLackOfSpace: 507
         // The Raft group rejected a membership change.
         case .configuration: 409
         case .storage, .transport, .shutOut: 500

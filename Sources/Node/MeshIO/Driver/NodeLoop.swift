@@ -5,7 +5,7 @@ import MeshRoom
 /// The event loop of a node, which feeds inputs to the state machine, persists its records, and releases its effects.
 ///
 /// Each iteration takes all waiting inputs at once, so that they share one write and one sync (group commit).
-struct NodeLoop<TransportType: Transport & ~Copyable, Log: FileRecordStore & ~Copyable>: ~Copyable
+struct NodeLoop<TransportType: Transport & ~Copyable, Log: CompactableStore & ~Copyable>: ~Copyable
 where Log.Stable == MeshNode.Stable {
     private var driver: NodeDriver<MeshNode, Log>
     private var transport: TransportType
@@ -19,6 +19,8 @@ where Log.Stable == MeshNode.Stable {
     private let overlay: OverlayHost?
     private var peers: PeerTable = PeerTable()
     private var room: GuestTable
+    private var space: SpaceMonitor
+    private var isolation: Isolation = Isolation()
     /// Whether the links or the members have changed since the links of broadcasts were last updated.
     private var hasNewTopology: Bool = false
     /// Whether a message of the failure detector may have added a link of broadcasts since then.
@@ -54,6 +56,7 @@ where Log.Stable == MeshNode.Stable {
             if notice.kind == .discovered { logging?.log(.transport, .info, id, at: notice.time, text) }
             notifier.publish(notice)
         }
+        self.space = SpaceMonitor(channels, waking: transport.alarm)
         self.driver = driver
         self.transport = transport
         self.mailbox = mailbox
@@ -73,6 +76,7 @@ where Log.Stable == MeshNode.Stable {
         hasNewTopology = overlay != nil
         var failure: MeshError?
         do throws(FileError) {
+            try checkSpace(at: SystemClock.now)
             while !handler.isFinished && fatalFailure == nil { try runIteration() }
             failure = fatalFailure
             if failure == nil { closeChannels() }
@@ -114,6 +118,7 @@ where Log.Stable == MeshNode.Stable {
         }
         var envelopes = transport.takeOwnMessages()
         envelopes.removeAll { peers.suspension.contains($0.from) }
+        if !envelopes.isEmpty { space.take(from: &envelopes) }
         room.unwrap(&envelopes) { transport.overview.connections[$0] != nil }
         if room.host != nil { serveGuests(&envelopes, at: now) }
         services.take(from: &envelopes)
@@ -161,12 +166,26 @@ where Log.Stable == MeshNode.Stable {
         releaseEffects(at: now)
         handler.tracker.complete(driver.machine, at: now.elapsed)
         handler.deliverReports()
+        if space.isDue(at: now.elapsed) {
+            try checkSpace(at: now)
+            releaseEffects(at: now)
+        }
+        if handler.bft == nil, now.elapsed >= isolation.nextCheck {
+            handler.notifier.problems.check(&isolation, driver.machine, peers, transport.overview, at: now.elapsed)
+        }
         // The first wait may have consumed a request's wakeup.
         let isDue =
             restartIfNeeded(at: now) || hasNewTopology || !arrived.isEmpty || !handler.commands.isEmpty
             || mailbox.hasRequests || handler.bft?.failure != nil || handler.isFinished || services.needsMembers
             || room.host?.hasEvents == true || fatalFailure != nil
         transport.wait(until: isDue ? .zero : nextDeadline, into: &arrived)
+    }
+
+    private mutating func checkSpace(at now: ClockReading) throws(FileError) {
+        let (bft, time): (Mesh.BFTStatus?, ClockReading) = (handler.bft?.status, machineTime(now))
+        for (message, peer) in try space.measure(&driver, reachable: peers.reachable, bft: bft, at: time) {
+            transport.send(own: message.content, to: peer)
+        }
     }
 
     /// Refuses every kind of write while none could reach the cluster, and stops the node once that is final.
@@ -315,8 +334,14 @@ where Log.Stable == MeshNode.Stable {
                 }
             case .setPaused(false, let reply): reply(.success(resume(at: now)))
             case .suspend(let peer, let isSuspended, let reply): reply(setSuspended(isSuspended, peer, at: now))
+            case .voteWithout(let voters): restart.amnesiaGuard?.state.stopWaiting(for: voters)
             case .inspect(let body): body(.success(inspection(at: now)))
-            case _: handler.take(metrics.timed(request, at: now.elapsed), at: now.elapsed, driver.machine, peers: peers)
+            case _:
+                guard let admitted = space.gate.admit(request) else {
+                    handler.noteRefusal()
+                    continue
+                }
+                handler.take(metrics.timed(admitted, at: now.elapsed), at: now.elapsed, driver.machine, peers: peers)
             }
         }
         requests.removeAll(keepingCapacity: true)
@@ -441,6 +466,7 @@ extension NodeLoop where TransportType: ~Copyable, Log: ~Copyable {
         guard let gained = peers.updateReachable(from: driver.machine, hasOverlay: overlay != nil) else { return [] }
         for peer in gained { channels.identify(peer) { transport.overview.connections.mapValues(\.contact.key) } }
         channels.update(linked: peers.reachable)
+        space.measureSoon()
         for peer in gained {
             channels.greet(peer)
             monitorHeartbeats(of: peer, at: now)

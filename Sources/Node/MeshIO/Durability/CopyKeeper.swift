@@ -7,6 +7,9 @@ package final class CopyKeeper: Sendable {
         var run: UInt64 = 0
         var runner: ProcedureRunner<Keeper>?
         var task: Task<Void, Never>?
+        var problems: ProblemRegistry?
+        /// The registry also counts the problems of earlier runs in this process.
+        var earlierLostLogCount: UInt64 = 0
     }
 
     private let state: Mutex<State> = Mutex(State())
@@ -16,9 +19,22 @@ package final class CopyKeeper: Sendable {
     /// See ``Confirmation/run``.
     package var run: UInt64 { state.withLock { $0.run } }
 
-    package var isReady: Bool { runner?.read(\.isReady) ?? true }
+    /// See ``ClusterView/lostLogCount``.
+    package var lostLogCount: UInt64 {
+        state.withLock { ($0.problems?.counts[.logLost] ?? 0) - $0.earlierLostLogCount }
+    }
 
-    package var refilling: [DataKind]? { runner?.read(\.refilling) }
+    package var isReady: Bool {
+        let count: UInt64 = lostLogCount
+        return runner?.read { $0.isReady && $0.knows(lostLogCount: count) } ?? true
+    }
+
+    package var refilling: [DataKind]? {
+        let count: UInt64 = lostLogCount
+        return runner?.read { $0.refilling ?? ($0.knows(lostLogCount: count) ? nil : []) }
+    }
+
+    package var refill: Refill? { runner?.read(\.refill) }
 
     package var doubtful: [DataKind] { runner?.read(\.doubtful) ?? [] }
 
@@ -26,8 +42,12 @@ package final class CopyKeeper: Sendable {
     func prepare(_ mesh: Mesh) {
         // Only a node with a disk and a key has copies to lose, and peers to get them from.
         let hasCopies: Bool = mesh.configuration.folder != nil && mesh.services.identity != nil
-        let runner = ProcedureRunner(Keeper(hasCopies: hasCopies, at: SystemClock.now.elapsed))
-        state.withLock { $0 = State(run: .random(in: 0 ... .max), runner: runner) }
+        let hasLostData: Bool = mesh.configuration.folder.map { RefillMarker(in: $0).exists } ?? false
+        let keeper: Keeper = Keeper(hasCopies: hasCopies, hasLostData: hasLostData, at: SystemClock.now.elapsed)
+        let new: State = State(
+            run: .random(in: 0 ... .max), runner: ProcedureRunner(keeper), problems: mesh.problems,
+            earlierLostLogCount: mesh.problems.counts[.logLost] ?? 0)
+        state.withLock { $0 = new }
     }
 
     func start(_ mesh: Mesh) {
@@ -46,9 +66,13 @@ package final class CopyKeeper: Sendable {
 
     package func noteChange() { runner?.update { $0.noteChange() } }
 
+    package func excuse(_ peers: [NodeID]) { runner?.update { $0.excuse(peers) } }
+
     /// Waits until the keeper's state meets a condition, or the time is up.
     package func wait(atMost timeout: Interval, until condition: (Keeper) -> Bool) async throws(MeshError) {
-        _ = try await runner?.wait(until: SystemClock.now.elapsed + timeout) { condition($0) ? true : nil }
+        _ = try await runner?.wait(until: SystemClock.now.elapsed + timeout) {
+            condition($0) && $0.knows(lostLogCount: lostLogCount) ? true : nil
+        }
     }
 
     /// Returns an audit of the cluster as it is now; `nil` if there is none after the timeout.

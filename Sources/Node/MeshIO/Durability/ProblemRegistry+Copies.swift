@@ -3,6 +3,8 @@ import MeshCore
 extension Mesh.Problem.Kind {
     /// The node lacks data that its peers hold for it, and is fetching it.
     static let refilling: Self = Self("refilling")
+    /// The node cannot tell what it lacks, because some members have not answered.
+    static let waitingForPeers: Self = Self("waiting-for-peers")
     /// Some data has fewer copies than it should.
     static let copiesMissing: Self = Self("copies-missing")
     /// Some data is known to exist, but none of its replicas has it.
@@ -18,11 +20,16 @@ extension ProblemRegistry {
                 "another node lost its disk or was removed before this one had copied its data (\(kind.name))")
         }
         if let refill = findings.lacking { raise(refill) } else { clear(.refilling) }
+        if findings.awaited.isEmpty {
+            clear(.waitingForPeers)
+        } else {
+            raise(.waitingForPeers, Refill.text(waitingFor: findings.awaited))
+        }
         for kind in DataKind.allCases {
             if let count = findings.short.first(where: { $0.kind == kind }) {
                 let remedy: String =
                     count.lacking.isEmpty
-                    ? "nodes that had them are gone, so copy them to others"
+                    ? "too few nodes keep them, so copy them to others"
                     : "check the problems, disks and quotas of \(CopyCount.list(count.lacking))"
                 let commands: String = " with \"mesh channel join\", or \"mesh channel add\" for a closed channel"
                 let hint: String = kind == .channels && count.lacking.isEmpty ? commands : ""
@@ -44,12 +51,28 @@ extension ProblemRegistry {
 
     private func raise(_ refill: Refill) {
         let what: String = "data (\(refill.kinds.map(\.name).joined(separator: ", ")))"
-        guard refill.isReady else {
-            return raise(.refilling, "this node is fetching \(what) that its peers hold for it; wait for it")
-        }
+        guard refill.isReady else { return raise(.refilling, refill.fetchingText) }
         raise(
             .refilling, severity: .warning,
             "\(what) that \(CopyCount.list(refill.sources)) offered does not arrive; check that those nodes run, and "
                 + "this node's disk, quotas and paused channels")
+    }
+}
+
+extension Refill {
+    /// Says why the refill has not finished.
+    package var explanation: String {
+        guard awaited.isEmpty else { return Self.text(waitingFor: awaited) }
+        return kinds.isEmpty ? "this node cannot tell yet what its peers hold for it" : fetchingText
+    }
+
+    fileprivate var fetchingText: String {
+        "this node is still fetching data (\(kinds.map(\.name).joined(separator: ", "))) from "
+            + "\(CopyCount.list(sources)); wait for it, or give up a node's copies with \"mesh sync --without\""
+    }
+
+    fileprivate static func text(waitingFor peers: [NodeID]) -> String {
+        "this node waits for \(CopyCount.list(peers)), which may hold data that it lacks; start, upgrade or remove "
+            + "each, or do without it: \"mesh sync FOLDER --without \(peers.map(\.description).joined(separator: ","))\""
     }
 }

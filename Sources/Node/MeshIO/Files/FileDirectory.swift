@@ -148,10 +148,12 @@ extension FileDirectory {
     /// Removes and returns a file to reuse.
     func takeSpare() -> String? { spares.withLock { $0.popLast() } }
 
-    /// Deletes the spare files that an earlier process left.
+    /// Deletes the spare files.
     ///
-    /// They are not reused: a crash may have left one with two names, and reuse would overwrite a segment of the log.
+    /// Those of an earlier process are never reused: a crash may have left one with two names, and reuse would
+    /// overwrite a segment of the log.
     func removeSpares() throws(FileError) {
+        spares.withLock { $0 = [] }
         let found: [String]
         do { found = try names() } catch { throw .storage(folder: path, error) }
         for name in found where name.utf8.starts(with: Self.sparePrefix.utf8) {
@@ -240,6 +242,14 @@ extension FileDirectory {
         }
         guard errno == 0 else { throw .device }
         return names.sorted()
+    }
+
+    /// The disk space of the log's files and of the spare ones.
+    var allocatedByteCount: Int64 {
+        (((try? files()) ?? []).map(\.description) + spares.withLock { $0 }).reduce(0) { sum, name in
+            var status: stat = stat()
+            return unsafe fstatat(descriptor, name, &status, 0) == 0 ? sum + Int64(status.st_blocks) * 512 : sum
+        }
     }
 
     /// The size of a file in bytes.

@@ -25,6 +25,12 @@ public struct LogDriver<Stable: StableState>: ~Copyable {
     private let snapshotLane: BackgroundLane
     /// The bytes that were written to segments since the last commit.
     private var writtenByteCount: Int
+    /// The size of the newest snapshot and of the records after it.
+    private(set) var byteCount: Int64
+    /// What the snapshot in progress has written, and the part of ``byteCount`` that it will replace.
+    private var snapshotProgress: (written: Int64?, covered: Int64)
+
+    var partialSnapshotBytes: Int64? { snapshotProgress.written }
 
     /// The bytes of log for each further step of a snapshot: a quarter of the default size of its writes.
     ///
@@ -62,6 +68,8 @@ public struct LogDriver<Stable: StableState>: ~Copyable {
         self.report = report
         self.folder = folder
         self.writtenByteCount = 0
+        self.byteCount = folder.allocatedByteCount
+        self.snapshotProgress = (written: nil, covered: 0)
         let sector = log.settings.sectorBytes
         self.logLane = BackgroundLane(folder, recycledSector: sector, name: "log")
         self.snapshotLane = BackgroundLane(folder, recycledSector: sector, name: "image")
@@ -130,7 +138,22 @@ public struct LogDriver<Stable: StableState>: ~Copyable {
         while let operation = log.nextOperation(in: .log) { _ = try execute(operation, in: .log) }
     }
 
-    private mutating func finishSnapshot() throws(FileError) {
+    /// The disk space that a purge would replace: that of all files, less the segment that it begins.
+    var purgeableByteCount: Int64 { max(byteCount, folder.allocatedByteCount - Int64(log.settings.segmentBytes)) }
+
+    /// Replaces all files by a snapshot and an empty segment, and frees their space.
+    mutating func purge() throws(FileError) {
+        _ = try commit()
+        try finishSnapshot()
+        log.beginSegment()
+        while let operation = log.nextOperation(in: .log) { _ = try execute(operation, in: .log) }
+        log.beginPurge()
+        try finishSnapshot()
+        try folder.removeSpares()
+        byteCount = (try? folder.byteCount(of: .image(log.snapshotSequence))) ?? 0
+    }
+
+    mutating func finishSnapshot() throws(FileError) {
         try drainSnapshotLane()
         try checkFailure()
     }
@@ -167,11 +190,22 @@ public struct LogDriver<Stable: StableState>: ~Copyable {
 
     /// Reports a completed operation to the log.
     private mutating func didComplete(_ operation: consuming Storage.Operation, in lane: Storage.Lane) -> Ticket? {
+        if lane == .image { countSnapshot(operation) }
         if case .write(_, at: _, let bytes) = consume operation, lane == .log {
+            byteCount &+= Int64(bytes.count)
             writtenByteCount &+= bytes.count
             log.reuse(consume bytes)
         }
         return log.completed(lane)
+    }
+
+    private mutating func countSnapshot(_ operation: Storage.Operation) {
+        switch operation {
+        case .create: snapshotProgress = (written: 0, covered: byteCount)
+        case .write(_, at: let offset, let bytes): snapshotProgress.written = offset + Int64(bytes.count)
+        case .rename: byteCount += (snapshotProgress.written.take() ?? 0) - snapshotProgress.covered
+        case .sync, .delete, .syncDirectory: break
+        }
     }
 }
 

@@ -6,7 +6,11 @@ extension Trust {
         self.init(own: own)
         for line in text.split(whereSeparator: \.isNewline) {
             let words = line.split(separator: " ")
-            if line.hasPrefix("#") {
+            if line.hasPrefix(Self.lineagePrefix), words.count == 3, lineage.count < Self.lineageLimit,
+                let certificate = Base32.bytes(words[2]).flatMap({ TrustCertificate(bytes: $0) })
+            {
+                lineage.append(certificate)
+            } else if line.hasPrefix("#") {
                 guard words.count == 3, line.hasPrefix(Self.certificatePrefix), let bytes = Base32.bytes(words[2]),
                     bytes.count > 64
                 else { continue }

@@ -1,5 +1,6 @@
 public import MeshCore
 import MeshOverlay
+import MeshPortable
 
 extension Mesh {
     /// The protocols, the storage and the limits of a node.
@@ -17,6 +18,10 @@ extension Mesh {
         ///
         /// Any other channel uses the checkpoint author in ``channels``, which suits nodes without keys.
         public var checkpoints: [CheckpointRule] = []
+        /// The number of members up to which a node with a folder and a key joins an open channel by itself: 3.
+        ///
+        /// With 1 or less, it joins only the channels that it uses, and does not warn of one that was never copied.
+        public var channelCopies: Int = 3
         /// The file in which to record all inputs of the node; `nil`, the default, records nothing.
         ///
         /// `mesh replay` replays the node from this file; see ``Recorder``.
@@ -49,6 +54,8 @@ extension Mesh {
         public var bft: BFTSettings?
         /// The node's problems; each ``Mesh`` puts its own registry into its copy of the configuration.
         package var problems: ProblemRegistry = ProblemRegistry()
+        /// The admission of new data, which each ``Mesh`` replaces likewise.
+        package var space: SpaceGate = SpaceGate(id: NodeID(1), folder: nil, segmentBytes: 0)
         /// Set by the initializer for TCP.
         var amnesiaGuard: AmnesiaHost.Slot?
         /// Set by that initializer too, if there is a ``room``.
@@ -67,6 +74,10 @@ extension Mesh {
             node.raft = Self.raft
             node.swim = Swim.Settings()
             node.gossip = Gossip.Settings()
+            node.gossip?.keepsDeletions = true
+            #if MUTANTS
+            if RuntimeMutant.forgottenDeletionsReturn.isEnabled { node.gossip?.keepsDeletions = false }
+            #endif
             // Without learned routes, a direct message that needs a relay is flooded and so is as fast as a broadcast.
             // A stale route would delay it until its timeout.
             node.broadcast = Broadcast.Settings(routeLimit: 0)

@@ -59,6 +59,8 @@ public final class Mesh: Sendable {
                 write(Logging.Line(time: SystemClock.now.wall, node: id, part: .transport, level: .info, text: $0))
             }
         }
+        configuration.space = SpaceGate(
+            id: configuration.node.id, folder: configuration.folder, segmentBytes: configuration.storage.segmentBytes)
         self.configuration = configuration
         self.delegate = delegate
         self.channels = ChannelHost(configuration)
@@ -260,7 +262,7 @@ extension Mesh {
         }
     }
 
-    private func run<TransportType: Transport & ~Copyable, Log: FileRecordStore & ~Copyable>(
+    private func run<TransportType: Transport & ~Copyable, Log: CompactableStore & ~Copyable>(
         _ driver: consuming NodeDriver<MeshNode, Log>, _ restart: NodeRestart, _ transport: consuming TransportType,
         _ started: @Sendable (MeshError?) -> Void
     ) -> MeshError? where Log.Stable == MeshNode.Stable {

@@ -24,7 +24,8 @@ public enum MeshError: Error, Hashable, Sendable {
     case transport(TransportError)
     /// The node has stopped because the others do not trust it: it was removed, has left, or its key was revoked.
     case shutOut
-    /// The configuration or the requested membership change is invalid.
+    /// The configuration or the requested membership change is invalid, or the node refuses a write, as it does while
+    /// a disk is nearly full.
     case configuration(String)
 }
 

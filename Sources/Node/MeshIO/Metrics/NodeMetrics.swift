@@ -48,7 +48,8 @@ package final class NodeMetrics: Sendable {
         case .send(let text, to: let node, awaitsReceipt: let awaitsReceipt, let reply):
             .send(text, to: node, awaitsReceipt: awaitsReceipt, timed(reply, .message, now))
         case .get, .remove, .trust, .inspect, .command, .subscribe, .unsubscribe, .stop, .leave,
-            .sendEnvelopes, .syncGossip, .setPaused, .suspend, .revokeUnlessNeeded, .promote, .chooseVoterCount:
+            .sendEnvelopes, .syncGossip, .setPaused, .suspend, .revokeUnlessNeeded, .promote, .voteWithout,
+            .chooseVoterCount:
             request
         }
     }

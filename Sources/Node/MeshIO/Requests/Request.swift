@@ -47,6 +47,8 @@ package enum Request: Sendable {
     case stop(leavesGroup: Bool)
     /// Leaves the Raft group and stops; if the group needs the node, it keeps running and the reply says why.
     case leave(Reply<Bool>)
+    /// Lets a voter whose folder is a copy vote without the answers of these nodes.
+    case voteWithout([NodeID])
 
     /// Fails a request that will not be processed.
     func refuse(_ error: MeshError) {
@@ -64,7 +66,7 @@ package enum Request: Sendable {
         case .chooseVoterCount(_, let reply): reply(.failure(error))
         case .inspect(let body): body(.failure(error))
         case .subscribe(let subscription): subscription.end()
-        case .command, .unsubscribe, .stop, .sendEnvelopes: break
+        case .command, .unsubscribe, .stop, .sendEnvelopes, .voteWithout: break
         }
     }
 }
@@ -79,6 +81,8 @@ package final class RequestQueue: Sendable {
         var wakeup: Wakeup?
         /// The number of attempts to leave the cluster that are in progress.
         var departureCount: Int = 0
+        /// The number of calls of ``batch(_:)`` in progress.
+        var batchCount: Int = 0
     }
 
     private let state = Mutex(State())
@@ -100,11 +104,22 @@ package final class RequestQueue: Sendable {
                 state.openCount += 1
             }
             state.requests.append(request)
-            return (nil, state.requests.count == 1 ? wakeup : nil)
+            return (nil, state.requests.count == 1 && state.batchCount == 0 ? wakeup : nil)
         }
         // Signal outside the lock, which the loop takes as soon as it wakes.
         wakeup?.signal()
         if let refusal { request.refuse(refusal) }
+    }
+
+    /// Wakes the loop only after `body`, which must not block, so that its requests share their messages and a sync.
+    func batch(_ body: () -> Void) {
+        state.withLock { $0.batchCount += 1 }
+        body()
+        let wakeup: Wakeup? = state.withLock { state in
+            state.batchCount -= 1
+            return state.requests.isEmpty ? nil : state.wakeup
+        }
+        wakeup?.signal()
     }
 
     var hasRequests: Bool { state.withLock { !$0.requests.isEmpty } }
@@ -130,7 +145,7 @@ package final class RequestQueue: Sendable {
     func close() {
         let remaining = state.withLock { state in
             let remaining = state.requests
-            state = State()
+            state = State(batchCount: state.batchCount)
             return remaining
         }
         for request in remaining { request.refuse(.notRunning) }
@@ -143,7 +158,7 @@ extension Request {
         switch self {
         case .propose, .proposeCommand, .read, .set, .send, .chooseVoterCount: true
         case .get, .remove, .trust, .inspect, .command, .subscribe, .unsubscribe, .stop, .leave,
-            .sendEnvelopes, .syncGossip, .setPaused, .suspend, .revokeUnlessNeeded, .promote:
+            .sendEnvelopes, .syncGossip, .setPaused, .suspend, .revokeUnlessNeeded, .promote, .voteWithout:
             false
         }
     }
@@ -172,7 +187,9 @@ extension Request {
         case .promote(let node, _): .promote(node)
         case .chooseVoterCount(let count, _): .chooseVoterCount(count)
         case .leave: .leave
-        case .setPaused, .suspend, .trust, .inspect, .command, .subscribe, .sendEnvelopes, .unsubscribe, .stop: nil
+        case .setPaused, .suspend, .trust, .inspect, .command, .subscribe, .sendEnvelopes, .unsubscribe, .stop,
+            .voteWithout:
+            nil
         }
     }
 

@@ -58,6 +58,9 @@ package struct RequestHandler {
     /// Returns the number of operations completed since the last call.
     mutating func takeDoneCount() -> Int { exchange(&doneCount, with: 0) }
 
+    /// Counts an operation that has failed before it reached the handler.
+    mutating func noteRefusal() { doneCount += 1 }
+
     /// Records nodes whose keys are revoked, so that they are removed from the group.
     mutating func note(revoked nodes: [NodeID], at now: Instant) {
         revoked.formUnion(nodes)

@@ -52,6 +52,8 @@ package final class Service<Machine: ServiceMachine>: AnyService {
         guard !host.isPaused else { return reply(.failure(.notRunning)) }
         let id = state.withLock { $0.queue.makeRequestID() }
         let made = command(id)
+        let space: SpaceGate = host.configuration.space
+        guard let reply = space.admit(space.isLimited ? definition.newByteCount?(made) : nil, reply) else { return }
         expect(id, within: timeout, isLimited: true, { $0.queue.append(made) }) { result in
             reply(result.flatMap { $0.map { .success($0) } ?? .failure(.outcomeUnknown) })
         }

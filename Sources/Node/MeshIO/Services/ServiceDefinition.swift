@@ -15,6 +15,10 @@ package struct ServiceDefinition<Machine: ServiceMachine>: AnyServiceDefinition 
     var observe: (@Sendable (Machine) -> Void)?
     /// Returns whether the machine may see a peer's message; it runs on the service's thread, and must not block.
     var admits: (@Sendable (Machine.Message, _ peer: NodeID) -> Bool)?
+    /// Returns the size of the new data in a command; `nil` if a nearly full disk allows it.
+    var newByteCount: (@Sendable (Machine.Command) -> Int?)?
+    /// Is called on the service's thread while the disk is tight, for a machine that must act to drop its garbage.
+    var reclaim: (@Sendable (Machine, Machine.Stable, DiskSpace) -> Void)?
     /// Whether each peer has its own limit of queued frames, so that none can crowd out the others.
     var limitsEachPeer: Bool = false
     /// Gets the failure of a log that the node cannot do without, which includes its deletion or replacement.
@@ -28,6 +32,18 @@ package struct ServiceDefinition<Machine: ServiceMachine>: AnyServiceDefinition 
         case .replicated(let log): log.rawValue
         case .store(let name), .local(let name): name
         }
+    }
+
+    /// What the next snapshot of a log of this size may write.
+    func snapshotReserve(logBytes: Int64) -> Int64 {
+        if case .store = data { DiskSpace.snapshotBytes(ofStoreLog: logBytes, replaced: 0) } else { logBytes }
+    }
+
+    /// Returns the definition with this ``newByteCount``.
+    func countingNewData(_ count: @escaping @Sendable (Machine.Command) -> Int?) -> Self {
+        var definition: Self = self
+        definition.newByteCount = count
+        return definition
     }
 
     var keepsLog: Bool { !Machine.Stable.keepsNothing }

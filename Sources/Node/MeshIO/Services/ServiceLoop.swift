@@ -53,7 +53,7 @@ package enum ServiceLoop {
         return log
     }
 
-    private static func run<Machine: ServiceMachine, Log: FileRecordStore & ~Copyable>(
+    private static func run<Machine: ServiceMachine, Log: CompactableStore & ~Copyable>(
         _ service: Service<Machine>, _ connection: ServiceHost.Connection, _ log: consuming Log,
         _ watched: FileDirectory?
     ) throws(FileError) where Log.Stable == Machine.Stable {
@@ -68,6 +68,7 @@ package enum ServiceLoop {
         configuration.problems.clear(.serviceFailed, subject: service.definition.name)
         service.definition.observe?(driver.machine.node)
         var nextExpiry = Instant.zero
+        var schedule: CompactionSchedule = CompactionSchedule()
         while let (batch, inspections) = service.takeInput() {
             let now = SystemClock.now
             if let members = batch?.members { driver.take(.command(.members(members)), at: now) }
@@ -88,6 +89,9 @@ package enum ServiceLoop {
                 service.definition.observe?(driver.machine.node)
                 service.checkConditions(on: driver.machine.node)
             }
+            if watched != nil, configuration.space.isLimited || nextExpiry <= now.elapsed {
+                try checkSpace(&driver, service, &schedule)
+            }
             if nextExpiry <= now.elapsed {
                 try watched?.checkIsInPlace()
                 service.expireRequests(at: now.elapsed)
@@ -97,6 +101,20 @@ package enum ServiceLoop {
             service.wakeup.wait(until: isPolling ? min(deadline ?? nextExpiry, nextExpiry) : deadline)
         }
         try driver.close()
+    }
+
+    /// Reserves space for the log's next snapshot, and compacts the log if the disk is tight.
+    private static func checkSpace<Machine: ServiceMachine, Log: CompactableStore & ~Copyable>(
+        _ driver: inout NodeDriver<HostedService<Machine>, Log>, _ service: Service<Machine>,
+        _ schedule: inout CompactionSchedule
+    ) throws(FileError) {
+        let (space, definition) = (service.host.configuration.space, service.definition)
+        try space.compact(logBytes: driver.recordStore.byteCount, &schedule) { disk throws(FileError) in
+            try driver.withRecordStore { log throws(FileError) in try log.compact(on: disk) }
+            if let stable = driver.recordStore.stable { definition.reclaim?(driver.machine.node, stable, disk) }
+            return driver.recordStore.byteCount
+        }
+        space.reserve(definition.snapshotReserve(logBytes: driver.recordStore.byteCount), for: definition.name)
     }
 
     private static func decode<Machine: ServiceMachine>(

@@ -13,16 +13,23 @@ extension ServiceDefinition where Machine == DHT.Node {
     package static let dht: ServiceDefinition<DHT.Node> = Self(data: .replicated(.dht), tag: UInt8(ascii: "D")) {
         var settings: DHT.Settings = DHT.Settings()
         settings.quota = $0.configuration.dhtQuota ?? settings.quota
+        // A node without a disk audits its copies only on request.
+        settings.isAudited = $0.configuration.folder != nil
         #if MUTANTS
         if RuntimeMutant.formerWritersShareQuota.isEnabled { settings.formerWriterLimit = 1 }
         settings.usesClock = !RuntimeMutant.lostVersionWins.isEnabled
         #endif
         return DHT.Node($0.node, settings: settings, random: Random(seed: $0.seed))
+    }.countingNewData { command in
+        if case .write(_, let write, _) = command { write.value?.count } else { nil }
     }
 }
 
 extension ServiceDefinition where Machine == Vault.Node {
     package static let vault: ServiceDefinition<Vault.Node> = Self(data: .replicated(.vault), tag: UInt8(ascii: "V")) {
         Vault.Node(identity: $0.node, nonce: $0.seed)
+    }.countingNewData { command in
+        guard case .request(_, let request) = command, [.put, .create].contains(request.kind) else { return nil }
+        return request.value.count
     }
 }

@@ -26,6 +26,14 @@ import MeshCore
     /// Registers a descriptor for reading, and optionally for writing.
     func add(_ target: Int32, tag: UInt64, forWriting: Bool = false) { control(EPOLL_CTL_ADD, target, tag, forWriting) }
 
+    /// Registers a wakeup as edge-triggered, which saves the system call that would reset it after each signal.
+    func add(_ wakeup: Wakeup, tag: UInt64) {
+        var event = unsafe epoll_event()
+        unsafe event.events = EPOLLIN.rawValue | EPOLLET.rawValue
+        unsafe event.data.u64 = tag
+        _ = unsafe epoll_ctl(descriptor, EPOLL_CTL_ADD, wakeup.descriptor, &event)
+    }
+
     /// Changes the events of interest; errors are always reported.
     func change(_ target: Int32, tag: UInt64, forReading: Bool = true, forWriting: Bool) {
         control(EPOLL_CTL_MOD, target, tag, forWriting, forReading: forReading)

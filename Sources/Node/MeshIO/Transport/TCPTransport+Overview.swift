@@ -31,7 +31,8 @@ extension TCPTransport {
             lastSeen: lastSeen.map { now.wall + ($0 - now.elapsed) }, failedAttempts: peer.dialer.failures,
             lastFailure: state == .connected ? nil : peer.lastFailure,
             supportsClosedChannels: peer.link?.flags.contains(.supportsClosedChannels),
-            usesWebRTC: peer.link?.isTunnel == true)
+            mayIgnoreQueries: peer.link?.flags.contains(.answersQueries) == false,
+            usesWebRTC: peer.link?.isTunnel == true, refusesKey: peer.refusal == .unknownKey)
     }
 
     /// Closes the suspended links and refuses new ones, and at once dials the peers that are no longer suspended.

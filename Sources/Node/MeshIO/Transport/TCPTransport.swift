@@ -164,7 +164,7 @@ public struct TCPTransport: ~Copyable, Transport {
         resolver = Resolver(alarm, names: configuration.names)
         room = configuration.room
         connectionLimiter = ConnectionRateLimiter(perSecond: limits.connectionsPerSecond, burst: limits.connectionBurst)
-        poller.add(alarm.descriptor, tag: Self.wakeupTag)
+        poller.add(alarm, tag: Self.wakeupTag)
         if listener >= 0 { poller.add(listener, tag: Self.listenerTag) }
         if datagramSocket >= 0 { poller.add(datagramSocket, tag: Self.datagramTag) }
         if areFilesUnequal { trustExchange.needsSave = true }
@@ -302,7 +302,6 @@ public struct TCPTransport: ~Copyable, Transport {
             let ready = poller[index]
             switch ready.tag {
             case Self.wakeupTag:
-                alarm.reset()
                 takeResolverAnswers(at: now, into: &events)
                 takeNeighbours(into: &events)
                 acceptTunnels(at: now)

@@ -12,7 +12,11 @@ public struct TransportOverview: Sendable {
         let lastFailure: String?
         /// `nil` without a link.
         let supportsClosedChannels: Bool?
+        /// Whether the link is to a release that may ignore a ``PeerQuery``.
+        package var mayIgnoreQueries: Bool = false
         var usesWebRTC: Bool = false
+        /// Whether the peer has refused this node's key as unknown since their last link.
+        var refusesKey: Bool = false
     }
 
     /// The connections to all trusted peers.

@@ -44,6 +44,10 @@ extension AmnesiaGuard {
         case unmetPeers([NodeID])
         case membersSettled
 
+        /// The folder is a copy, and these nodes may know a later state of it.
+        case awaitsVoters([NodeID])
+        case votersSettled
+
         /// The node has taken part in Raft between a loss and its detection.
         case lateDetection
         case majorityRolledBack

@@ -63,12 +63,14 @@ package struct AmnesiaGuard: Sendable {
     private var evidence: Evidence?
     /// The peers of an older build that have campaigned with an empty log.
     private var emptyCandidates: SortedSet<NodeID> = []
-    /// The leader whose message an unproven node has dropped.
+    /// The leader whose message the node has dropped while it was held.
     private var leader: NodeID?
     /// Since when an amnesiac has known no leader.
     private var leaderlessSince: Instant?
     /// The voters that have been amnesiacs since this node last knew a leader.
     private var lostPeers: SortedSet<NodeID> = []
+    /// The nodes without whose answers the operator lets this one vote.
+    private var excused: SortedSet<NodeID> = []
     private var nextSave: Instant = .zero
 
     /// Creates a guard that only keeps the history, which must have the current start.
@@ -108,8 +110,8 @@ package struct AmnesiaGuard: Sendable {
         if let mark = LogMark(message), !exchange.unreported.contains(peer) { history.raiseMark(of: peer, to: mark) }
         guard divergence.admits(message, from: peer, &exchange) else { return false }
         guard hold.isActive else { return true }
+        if case .append = message { leader = peer }
         if hold.isUnproven {
-            if case .append = message { leader = peer }
             if case .preVote(let request) = message, request.lastIndex == .zero { emptyCandidates.insert(peer) }
         }
         return hold.admits(message)
@@ -153,6 +155,7 @@ package struct AmnesiaGuard: Sendable {
         if hasChanged || exchange.hasNewHello { answer(with: report, toAll: hasChanged, status.configuration) }
         takeReports(status, at: now)
         hold.expire(at: now, ownEnd: report.end, exchange)
+        if !hold.required.isEmpty { checkRequiredPeers(status, at: now) }
         if hold.isUnproven { checkFirstStart(status, at: now) }
         if hold.awaitsMembers { checkLaterMembers(at: now) }
         return isAmnesiac && history.divergedFrom == nil ? checkStalemate(status, report, at: now) : .nothing
@@ -187,8 +190,20 @@ package struct AmnesiaGuard: Sendable {
         hold.awaitsMembers =
             isSuspect && settings.redialTime != nil && status.configuration.voters == [status.id]
             && status.lastIndex > .zero && !status.isAmnesiac
-        if hold.awaitsMembers { notices.append(.awaitsMembers) } else { history.doubt = nil }
+        if hold.awaitsMembers { notices.append(.awaitsMembers) }
+        if history.doubt == .copied, status.configuration.isVoter(status.id), !status.isAmnesiac, !hold.isUnproven {
+            // The learners of an only voter may have become voters since.
+            hold.required = voters.isEmpty ? status.configuration.members.map { $0.id } : voters
+            hold.required.removeAll { $0 == status.id }
+        }
+        #if MUTANTS
+        if RuntimeMutant.silenceEndsVotingHold.isEnabled { hold.required = [] }
+        #endif
+        settleDoubt()
     }
+
+    /// The doubt outlasts restarts until no wait depends on it.
+    private mutating func settleDoubt() { if !hold.awaitsMembers, hold.required.isEmpty { history.doubt = nil } }
 
     private mutating func save(_ status: Raft.Status, at now: Instant) {
         nextSave = now + Self.saveInterval
@@ -238,7 +253,7 @@ package struct AmnesiaGuard: Sendable {
         }
         hold = VotingHold()
         history.doubt = nil
-        notices += [.firstStartSettled, .membersSettled]
+        notices += [.firstStartSettled, .membersSettled, .votersSettled]
         if history.divergedFrom == nil { notices.append(.logLost(evidence, nil)) }
     }
 
@@ -261,6 +276,33 @@ package struct AmnesiaGuard: Sendable {
         }
         exchange.newReports = []
     }
+
+    /// Lets a node whose folder is a copy vote once the answers rule out that it has forgotten a committed entry.
+    private mutating func checkRequiredPeers(_ status: Raft.Status, at now: Instant) {
+        let gone: [NodeID] = Array(revoked) + Array(excused)
+        hold.required.removeAll { gone.contains($0) }
+        for id in hold.required {
+            guard let peer = exchange.peers[id], !peer.isRelayed else { continue }
+            if peer.starts == nil || peer.report != nil { hold.answers.record(true, from: id) }
+        }
+        // If the silent voters and this one are no majority, a leader of the others has every committed entry.
+        let silent: [NodeID] = hold.answers.silent(among: hold.required)
+        if leader != nil, now >= hold.deadline, silent.count < status.configuration.voters.count / 2 {
+            hold.required.removeAll { silent.contains($0) }
+        }
+        let open: [NodeID] = hold.openPeers
+        if open.isEmpty {
+            hold.required = []
+            settleDoubt()
+            save(status, at: now)
+            notices.append(.votersSettled)
+        } else if now >= hold.deadline {
+            notices.append(status.leader == nil ? .awaitsVoters(open) : .votersSettled)
+        }
+    }
+
+    /// Stops waiting for these nodes on the operator's word; a loss that one of them reveals later is reported.
+    package mutating func stopWaiting(for nodes: [NodeID]) { for node in nodes { excused.insert(node) } }
 
     /// Lets an initial voter with an empty log vote once all others have confirmed that the group is new.
     private mutating func checkFirstStart(_ status: Raft.Status, at now: Instant) {
@@ -304,7 +346,7 @@ package struct AmnesiaGuard: Sendable {
             notices.append(.unmetPeers(unmet))
         } else {
             hold.awaitsMembers = false
-            history.doubt = nil
+            settleDoubt()
             notices.append(.membersSettled)
         }
     }

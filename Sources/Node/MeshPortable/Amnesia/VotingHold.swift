@@ -17,8 +17,19 @@ struct VotingHold: Sendable {
     /// helps no candidate that lacks the entries of a reachable voter.
     var ahead: SortedMap<NodeID, (end: LogEnd, deadline: Instant)> = SortedMap()
 
+    /// The nodes that may know a later state of a folder that is a copy; empty for any other folder.
+    ///
+    /// Time removes none. Each must answer and have no later log, be revoked, or be excused by the operator.
+    var required: [NodeID] = []
+    var answers: RollCall = RollCall()
+
+    /// The required nodes that keep the node from voting freely.
+    var openPeers: [NodeID] { answers.silent(among: required) + required.filter { ahead[$0] != nil } }
+
     /// Whether the node ignores all Raft messages.
-    var isWaiting: Bool { isUnproven || awaitsMembers || !awaited.isEmpty }
+    var isWaiting: Bool {
+        isUnproven || awaitsMembers || !awaited.isEmpty || !required.isEmpty && answers.verdict(of: required) != .yes
+    }
 
     /// Whether the node must not campaign.
     var isActive: Bool { isWaiting || !ahead.isEmpty }
@@ -40,7 +51,8 @@ struct VotingHold: Sendable {
         for (id, peer) in ahead {
             let isReachable = exchange.peers[id]?.currentReport?.isAmnesiac == false
             let counts = ownEnd < peer.end && (peer.deadline == .distantFuture || (isReachable && now < peer.deadline))
-            if !counts { ahead[id] = nil }
+            let isRequired: Bool = required.contains(id) && exchange.peers[id]?.report?.isAmnesiac != true
+            if !counts, !isRequired || ownEnd >= peer.end { ahead[id] = nil }
         }
     }
 }

@@ -29,8 +29,10 @@ extension Gossip.Node {
         var count: Int = 0
         forEachEntry { entry in
             guard !SharedWarnings.isMarker(entry.key) else { return }
-            // The other may have compacted a deletion.
-            if other?.version(of: entry.key).map({ $0 < entry.version }) ?? !entry.isTombstone { count += 1 }
+            // The other may have compacted a tombstone, unless that is permanent.
+            if other?.version(of: entry.key).map({ $0 < entry.version }) ?? (!entry.isTombstone || entry.isPermanent) {
+                count += 1
+            }
         }
         return count
     }

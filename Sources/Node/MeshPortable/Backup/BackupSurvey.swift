@@ -10,12 +10,16 @@ package struct BackupSurvey: Sendable {
 
     /// The nodes that have answered, in ascending order.
     private let answers: [(node: NodeID, items: [SurveyItem])]
-    private let silent: [NodeID]
+    private let asked: [NodeID]
+    /// Whether each node vouches that it has lost nothing.
+    private var rollCall: RollCall = RollCall()
 
     package init(_ all: [Answer]) {
         let sorted = all.sorted { $0.node < $1.node }
         answers = sorted.compactMap { answer in answer.items.map { (answer.node, $0) } }
-        silent = sorted.filter { $0.items == nil }.map { $0.node }
+        asked = sorted.map { $0.node }
+        let warning: [NodeID] = nodes { if case .unacknowledgedLoss = $0 { true } else { false } }
+        for node in nodes { rollCall.record(!warning.contains(node), from: node) }
     }
 
     /// Returns every member, and every other node that shares data with one, in ascending order.
@@ -26,7 +30,8 @@ package struct BackupSurvey: Sendable {
     ) -> [NodeID] {
         var nodes = linked + (node.raft?.configuration.members.map { $0.id } ?? []) + [node.id]
         // A trusted node acknowledges gossip writes and channel edits even before it is admitted to the group.
-        if hasLog { nodes += trusted.filter { !revoked.contains($0) } }
+        // It counts even if the failure detector has forgotten it.
+        nodes += trusted.filter { !revoked.contains($0) && (hasLog || node.swim?.status(of: $0) != .left) }
         // Without a replicated log, nothing distinguishes a member that is down from one that is gone.
         node.swim?.forEachMember { id, status, _ in
             // The failure detector takes a while to notice that a revoked node is gone.
@@ -69,12 +74,11 @@ package struct BackupSurvey: Sendable {
     ///   - removal: The command that removes a node.
     ///   - isWarnedOf: Whether the others keep a warning for a node; one that has lost its folder has none itself.
     package func gaps(removal: String, isWarnedOf: (NodeID) -> Bool) -> [String] {
-        let warning = nodes { if case .unacknowledgedLoss = $0 { true } else { false } }
-        let silences = silent.map { node in
+        let silences = rollCall.silent(among: asked).map { node in
             "\(node.description) did not answer (it is down, unreachable or too old): the writes that only it has "
                 + "are missing; if it is gone for good, run \"\(removal)\""
         }
-        let losses = (nodes + silent).sorted().filter { warning.contains($0) || isWarnedOf($0) }.map { node in
+        let losses = asked.filter { rollCall.verdict(of: [$0]) == .no || isWarnedOf($0) }.map { node in
             "\(node.description) warns that data may have been lost: keep the previous backup, "
                 + "and see \"mesh status\" on that node"
         }

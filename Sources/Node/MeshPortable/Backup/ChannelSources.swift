@@ -14,6 +14,9 @@ package struct ChannelSources: Sendable {
     /// A gap for each node that cannot read its replica.
     package private(set) var gaps: [String] = []
 
+    /// The number of nodes that have a replica, readable or not.
+    package var copyCount: Int { replicas.count + gaps.count }
+
     init(_ name: Bytes) { self.name = name }
 
     mutating func add(_ node: NodeID, _ heads: [Channel.BatchReference]?, operationCount: Int) {

@@ -9,12 +9,16 @@ package struct GossipHandOver: Procedure {
     package struct Situation: Sendable {
         /// The linked nodes of its cluster.
         let peers: [NodeID]
+        /// See ``ClusterView/connected``.
+        let connected: [NodeID]
         /// Whether it knows no other node that could still connect.
         let isAlone: Bool
         let version: @Sendable (Bytes) -> Gossip.Version?
 
-        package init(peers: [NodeID], isAlone: Bool, version: @escaping @Sendable (Bytes) -> Gossip.Version?) {
-            (self.peers, self.isAlone, self.version) = (peers, isAlone, version)
+        package init(
+            peers: [NodeID], connected: [NodeID], isAlone: Bool, version: @escaping @Sendable (Bytes) -> Gossip.Version?
+        ) {
+            (self.peers, self.connected, self.isAlone, self.version) = (peers, connected, isAlone, version)
         }
     }
 
@@ -77,6 +81,8 @@ package struct GossipHandOver: Procedure {
     }
 
     private mutating func ask(in situation: Situation, at now: Instant) -> [DataAction] {
+        // A peer that knows the question was only slow.
+        for peer in situation.connected { if case .equalHash? = findings[peer] { findings[peer] = .unknown } }
         // A hash does not tell whether its sender is leaving, so it takes one from every peer that has not declined.
         let candidates: [NodeID] = situation.peers.filter { if case .declined? = findings[$0] { false } else { true } }
         let equalCount: Int = candidates.count { if case .equalHash? = findings[$0] { true } else { false } }

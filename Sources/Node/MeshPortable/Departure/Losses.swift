@@ -17,8 +17,7 @@ package struct Losses: Procedure {
     private var openCounts: (node: Int, others: Int)
     private var isLate: Bool = false
     private var reports: SortedMap<NodeID, LossReport> = SortedMap()
-    /// Whether the node has answered at all; one of 544575bd says only whether it has withdrawn edits.
-    package private(set) var hasAnswered: Bool = false
+    private var hasAnsweredAboutEdits: Bool = false
     /// Whether it has answered that it may have the only copy of its withdrawn edits.
     package private(set) var hasWithdrawnEdits: Bool = false
 
@@ -45,7 +44,7 @@ package struct Losses: Procedure {
         if peer == node { openCounts.node -= 1 } else { openCounts.others -= 1 }
         guard let items = result.items else { return [] }
         if case .records = query {
-            (hasAnswered, hasWithdrawnEdits) = (true, !items.isEmpty)
+            (hasAnsweredAboutEdits, hasWithdrawnEdits) = (true, !items.isEmpty)
         } else {
             reports[peer] = items.first.flatMap { try? LossReport($0) }
         }
@@ -53,6 +52,9 @@ package struct Losses: Procedure {
     }
 
     // MARK: - The result
+
+    /// Whether the node has said all that it can; one of 544575bd says only whether it has withdrawn edits.
+    package var hasAnswered: Bool { reports[node] != nil || hasAnsweredAboutEdits && !view.connected.contains(node) }
 
     /// Whether the node belongs to the cluster, which need not have a Raft group.
     package var isMember: Bool { view.members.contains(node) }

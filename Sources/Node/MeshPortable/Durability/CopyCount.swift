@@ -39,10 +39,14 @@ package struct CopyCount: Sendable {
     package private(set) var short: Items = Items()
     /// Known to exist, but neither here nor on any of their replicas.
     package private(set) var lost: Items = Items()
+    /// The other replicas of what is held here, and whether each has all of its share.
+    private var nodes: [NodeID] = []
+    private var rollCall: RollCall = RollCall()
+
     /// The replicas that have answered that they lack something which is held here.
-    package private(set) var lacking: [NodeID] = []
+    package var lacking: [NodeID] { nodes.filter { rollCall.verdict(of: [$0]) == .no } }
     /// The replicas of something held here that have not answered.
-    package private(set) var silent: [NodeID] = []
+    package var silent: [NodeID] { rollCall.silent(among: nodes) }
 
     package init(_ kind: DataKind, holdings: [Holding], replicas: [ReplicaCount]) {
         self.kind = kind
@@ -57,8 +61,8 @@ package struct CopyCount: Sendable {
                 // A node that refills reports that itself.
                 if isConfirmed || replica.answer?.isRefilling != false { possible[index] += 1 }
             }
-            if isBehind, replica.answer == nil { silent.append(replica.node) }
-            if isBehind, replica.answer != nil { lacking.append(replica.node) }
+            if replica.assigned.contains(where: { holdings[$0].isHeld }) { nodes.append(replica.node) }
+            if replica.answer != nil { rollCall.record(!isBehind, from: replica.node) }
         }
         for (index, holding) in holdings.enumerated() {
             guard holding.isHeld else {

@@ -14,6 +14,8 @@ package struct Keeper: Procedure {
     package struct Findings: Sendable {
         /// The refill, if it has lacked something for long.
         package fileprivate(set) var lacking: Refill?
+        /// The peers for whose offers the refill has waited for long.
+        package fileprivate(set) var awaited: [NodeID] = []
         /// The kinds of which the refill has given something up since the last findings.
         package fileprivate(set) var abandoned: [DataKind] = []
         /// The counts of the kinds that stay short of copies, and of those of which something has none.
@@ -30,12 +32,15 @@ package struct Keeper: Procedure {
     private static var busyCost: Interval { .microseconds(100) }
     /// How long a node may lack something before that is a problem; catching up after a restart takes less.
     private static var refillGracePeriod: Interval { .seconds(1) }
+    /// How long it may wait for an offer; longer than the one chance that a peer without a link gets.
+    private static var offerGracePeriod: Interval { PeerQuery.offers.timeout + .seconds(1) }
 
     /// `nil` if the node has no copies to lose, and audits only on request.
-    private var refill: Refill?
+    package private(set) var refill: Refill?
     private var round: Refill.Round?
     private var backoff: Backoff = Backoff()
     private var lackingSince: Instant?
+    private var waitingSince: Instant?
 
     /// The latest view, with the time at which it was requested.
     private var view: (value: ClusterView, time: Instant)?
@@ -55,7 +60,10 @@ package struct Keeper: Procedure {
     private var findings: Findings = Findings()
     private var hasNewFindings: Bool = false
 
-    package init(hasCopies: Bool, at now: Instant) { refill = hasCopies ? Refill(at: now) : nil }
+    /// - Parameter hasLostData: Whether the node has lost data in an earlier run, and has not refilled since.
+    package init(hasCopies: Bool, hasLostData: Bool = false, at now: Instant) {
+        refill = hasCopies ? Refill(hasLostData: hasLostData, at: now) : nil
+    }
 
     package var isFinished: Bool { false }
 
@@ -64,8 +72,11 @@ package struct Keeper: Procedure {
         return hasChanged ? .zero : nextInspection
     }
 
-    /// Whether the node has what its peers hold for it, or has stopped waiting for that.
+    /// Whether the node has what its peers hold for it.
     package var isReady: Bool { refill?.isReady ?? true }
+
+    /// Whether its answers take account of every loss of the log; see ``ClusterView/lostLogCount``.
+    package func knows(lostLogCount: UInt64) -> Bool { refill == nil || view?.value.lostLogCount == lostLogCount }
 
     /// The kinds of which the node still lacks something; `nil` once the refill has finished.
     package var refilling: [DataKind]? { refill.flatMap { $0.isFinished ? nil : $0.kinds } }
@@ -82,6 +93,12 @@ package struct Keeper: Procedure {
 
     /// Notes a new link or leader, for which a refill may be waiting.
     package mutating func noteChange() { hasChanged = true }
+
+    /// Lets the current refill do without some peers.
+    package mutating func excuse(_ peers: [NodeID]) {
+        if refilling != nil { refill?.excuse(peers) }
+        hasChanged = true
+    }
 
     package mutating func requestAudit(isThorough: Bool, within timeout: Interval, at now: Instant) -> Request {
         requests.append(Request(time: now, isThorough: isThorough, deadline: now + timeout))
@@ -121,8 +138,10 @@ package struct Keeper: Procedure {
     package mutating func handle(_ result: DataResult, of action: DataAction, at now: Instant) -> [DataAction] {
         switch (action, result) {
         case (.inspect, .view(let new)):
-            // A rollback may be noticed long after the start.
-            if refill?.isFinished == true, new.lostLogCount != view?.value.lostLogCount { refill = Refill(at: now) }
+            if new.lostLogCount != view?.value.lostLogCount ?? 0 {
+                if refill?.isFinished == true { refill = Refill(at: now) }
+                refill?.noteLostData()
+            }
             view = (new, inspectionTime.take() ?? now)
             nextInspection = now + Self.busyInterval
             guard round == nil, refill?.isFinished == false else { return beginAudit(at: now) }
@@ -132,6 +151,10 @@ package struct Keeper: Procedure {
             isAuditing = false
             guard case .count(let audit) = result else { return [] }
             return review(audit)
+        case (.askForOffer(let peer, _), _) where refilling != nil:
+            refill?.receive(result.items, from: peer)
+            hasChanged = true
+            return []
         case (.ask, _), (.check, _), (.fetch, _):
             return continueRound(at: now) { $0.handle(result, of: action, &$1, at: now) }
         case _: return []
@@ -142,11 +165,12 @@ package struct Keeper: Procedure {
         -> [DataAction]
     {
         guard var round = round.take(), var refill = refill.take() else { return [] }
-        let actions: [DataAction] = step(&round, &refill)
+        var actions: [DataAction] = step(&round, &refill)
         if round.isFinished {
-            let view: ClusterView = round.view
-            findings.abandoned += refill.advance(
-                members: view.members, running: view.isInCluster ? view.running : nil, at: now)
+            findings.abandoned += refill.advance(in: round.view, at: now)
+            if refill.isFinished, refill.hasLostData { actions.append(.finishRefill) }
+            waitingSince = refill.awaited.isEmpty || refill.isReady ? nil : waitingSince ?? now
+            findings.awaited = now - (waitingSince ?? now) >= Self.offerGracePeriod ? refill.awaited : []
             lackingSince = refill.kinds.isEmpty ? nil : lackingSince ?? now
             findings.lacking = now - (lackingSince ?? now) >= Self.refillGracePeriod ? refill : nil
             hasNewFindings = true

@@ -6,19 +6,29 @@ package struct Offer: Sendable {
     let run: UInt64
     /// By the raw value of their kind.
     private var lists: [[Holding]] = DataKind.allCases.map { _ in [] }
+    /// Whether some kind could not be listed, so that the peer may hold more.
+    package var isPartial: Bool = false
 
     package init(run: UInt64) { self.run = run }
 
     subscript(kind: DataKind) -> [Holding] { lists[Int(kind.rawValue)] }
 
     /// Adds those of a node's holdings that the asker should have.
-    package mutating func add(_ holdings: [Holding], of kind: DataKind, for asker: NodeID) {
-        lists[Int(kind.rawValue)] += holdings.filter { $0.isHeld && $0.replicas.contains(asker) }
+    ///
+    /// Every member needs the log and the gossip state, whichever replicas are counted, so the leader offers both.
+    package mutating func add(_ holdings: [Holding], of kind: DataKind, for asker: NodeID, in view: ClusterView) {
+        #if MUTANTS
+        if RuntimeMutant.readyBeforeLog.isEnabled, kind == .store { return }
+        #endif
+        let isForAll: Bool = (kind == .store || kind == .gossip) && view.leader == view.own
+        let isWanted: Bool = isForAll && !view.outsiders.contains(asker)
+        lists[Int(kind.rawValue)] += holdings.filter { $0.isHeld && (isWanted || $0.replicas.contains(asker)) }
     }
 
     package var items: [Bytes] {
         var writer = WireWriter()
         writer.number(run)
+        if isPartial { writer.flag(true) }
         var items: [Bytes] = [Bytes(writer.take())]
         for kind in DataKind.allCases where !self[kind].isEmpty {
             items += Holding.pages(of: self[kind], after: [kind.rawValue])
@@ -31,6 +41,7 @@ package struct Offer: Sendable {
             return nil
         }
         self.run = run
+        isPartial = (try? reader.flag()) == true
         for item in items.dropFirst() {
             reader = WireReader(item)
             // A later release may have more kinds.

@@ -24,6 +24,10 @@ package enum DataAction: Sendable {
     case check(DataKind, [Holding], offeredBy: NodeID)
     /// Yields the `items` of a whole answer; the node may be this one.
     case ask(NodeID, PeerQuery)
+    /// Yields the `items` of an ``Offer``; the timeout applies to each page.
+    case askForOffer(NodeID, timeout: Interval)
+    /// Erases the node's durable note that it has lost data, and has yet to fetch that again.
+    case finishRefill
     case send(DataKind, [Holding], to: NodeID)
     case fetch(DataKind, [Holding], from: NodeID)
     /// Is `done` once a peer has reported the same hash of the gossip state.

@@ -29,6 +29,24 @@ package struct ChannelHostMachine: StateMachine {
     /// The effects of the current step.
     private var effects: [Effect<ChannelHostMachine>] = []
 
+    #if !hasFeature(Embedded)
+    /// Traps unless the fields agree with each other between two steps; only simulations call it.
+    package func checkInvariants() {
+        invariant(effects.isEmpty, "a step emits all its effects")
+        invariant(identities.last?.id == id && !linked.contains(id), "the node knows its key, and is not its own peer")
+        invariant(linked.allSatisfy { peer in identities.contains { $0.id == peer } }, "every linked peer has a key")
+        invariant(requests.keys.allSatisfy { $0 <= lastRequestID }, "the id of a request is not used again")
+        for name in channels.names {
+            guard let entry = channels[name] else { continue }
+            invariant(entry.effects.isEmpty && entry.operations.isEmpty, "an entry's effects have been taken")
+            invariant(entry.isInvited == (entry.conditions.phase == nil), "a channel is either joined or an invitation")
+            invariant(
+                !entry.isInvited || entry.closed != nil && entry.machine.batchCount == 0,
+                "an invitation, which can expire, is to a closed channel and has no data")
+        }
+    }
+    #endif
+
     /// Creates a host without channels.
     ///
     /// - Parameters:

@@ -21,6 +21,10 @@ public struct Trust: Hashable, Sendable {
 
     /// An admin's admission of this node, for the members that were down at the time.
     package private(set) var ownCertificate: TrustCertificate?
+    /// The admissions by token that have led to this node, oldest first; each subject has issued the next one.
+    package var lineage: [TrustCertificate] = []
+    /// The most admissions that a lineage keeps, 64, which take less than half of a hello frame.
+    package static var lineageLimit: Int { 64 }
 
     private struct Entry: Hashable {
         var contact: Contact
@@ -196,6 +200,8 @@ extension Trust {
 extension Trust: CustomStringConvertible {
     /// Starts a line with a certificate, which is a comment for builds without admins.
     package static var certificatePrefix: String { "# certificate " }
+    /// Starts a line of the ``lineage``, which is a comment for earlier releases.
+    package static var lineagePrefix: String { "# lineage " }
 
     /// A line for each node: its contact, `revoked KEY`, or `spent SERIAL EXPIRY KEY` for a used token.
     ///
@@ -210,6 +216,7 @@ extension Trust: CustomStringConvertible {
         let certificates = (all.map { $0.certificate } + [ownCertificate]).compactMap { certificate in
             certificate.map { Self.certificatePrefix + Base32.text($0.bytes) }
         }
-        return (keys + tokens + certificates).map { $0 + "\n" }.joined()
+        let admissions: [String] = lineage.map { Self.lineagePrefix + Base32.text($0.bytes) }
+        return (keys + tokens + certificates + admissions).map { $0 + "\n" }.joined()
     }
 }

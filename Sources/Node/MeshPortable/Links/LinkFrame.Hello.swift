@@ -32,6 +32,8 @@ extension LinkFrame {
         var summary: LogSummary?
         /// An admin's admission of the node, in case the peer has missed it.
         var certificate: TrustCertificate?
+        /// The node's ``Trust/lineage``, followed by the receiver's admission if that has just joined through it.
+        package var lineage: [TrustCertificate] = []
 
         package init(instance: UInt64) { self.instance = instance }
     }
@@ -54,6 +56,8 @@ extension LinkFrame.Hello {
         package static var supportsClosedChannels: Flags { Flags(rawValue: 8) }
         /// The node keeps few links, and forwards frames for others.
         package static var runsOverlay: Flags { Flags(rawValue: 16) }
+        /// The node answers every ``PeerQuery``; without this, its silence may mean that it does not know one.
+        package static var answersQueries: Flags { Flags(rawValue: 32) }
     }
 }
 
@@ -78,7 +82,10 @@ extension LinkFrame.Hello: WireCodable {
         record?.encode(into: &writer)
         writer.flag(summary != nil)
         summary?.encode(into: &writer)
-        if let certificate { writer.bytes(Bytes(certificate.bytes)) }
+        if certificate != nil || !lineage.isEmpty { writer.bytes(Bytes(certificate?.bytes ?? [])) }
+        guard !lineage.isEmpty else { return }
+        writer.number(lineage.count)
+        for admission in lineage { writer.bytes(Bytes(admission.bytes)) }
     }
 
     /// Reads the fields of this version, and ignores additional ones of later versions.
@@ -109,6 +116,12 @@ extension LinkFrame.Hello: WireCodable {
         if reader.remaining > 0, try reader.flag() { summary = try LogSummary(from: &reader) }
         if let bytes = try? reader.bytes(limit: TrustCertificate.byteLimit) {
             certificate = TrustCertificate(bytes: bytes.storage)
+        }
+        for _ in 0..<((try? reader.count(each: 1, limit: Trust.lineageLimit)) ?? 0) {
+            guard let bytes = try? reader.bytes(limit: TrustCertificate.byteLimit),
+                let admission = TrustCertificate(bytes: bytes.storage)
+            else { break }
+            lineage.append(admission)
         }
         _ = reader.rest()
     }

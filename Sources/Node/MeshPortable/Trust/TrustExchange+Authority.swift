@@ -25,7 +25,7 @@ extension TrustExchange {
 
     /// What this node's hello tells a peer about the exchange, and about the roles that the node enforces.
     func flags(for peer: PublicKey) -> LinkFrame.Hello.Flags {
-        var flags: LinkFrame.Hello.Flags = .supportsClosedChannels
+        var flags: LinkFrame.Hello.Flags = [.supportsClosedChannels, .answersQueries]
         if !trust.admins.isEmpty { flags.insert(.readsCertificates) }
         if settings.runsOverlay { flags.insert(.runsOverlay) }
         if !mayAdmit(peer) { flags.insert(.ignoresAdmissions) }

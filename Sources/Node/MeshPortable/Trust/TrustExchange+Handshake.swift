@@ -7,6 +7,7 @@ extension TrustExchange {
         var hello = LinkFrame.Hello(instance: instance)
         (hello.fingerprint, hello.trustFlags) = (trust.fingerprint, flags(for: peer).rawValue)
         hello.certificate = trust.ownCertificate
+        hello.lineage = lineage(for: peer)
         if let token = settings.token, token.issuer == peer { hello.token = token.bytes }
         guard let advertised = settings.advertised else { return hello }
         // For a wildcard or link-local listener, the peer uses the connection's source address. A zone index means
@@ -37,6 +38,8 @@ extension TrustExchange {
         {
             apply(certificate, from: nil)
         }
+        admit(key, by: hello.lineage)
+        defer { noteSponsorship(in: hello, of: key) }
         guard trust[key.id] == nil, !hello.token.isEmpty else { return trust.verify(key, token: nil, at: now) }
         guard let check = JoinToken.check(of: hello.token), platform.passes(check) else { return .malformedToken }
         let token: JoinToken

@@ -72,6 +72,8 @@ package struct TrustExchange: Sendable {
     var announced: SortedMap<NodeID, Address> = SortedMap()
     /// Each peer's last process whose address was passed on.
     var spreadInstances: SortedMap<NodeID, UInt64> = SortedMap()
+    /// The trusted peers whose last hello had a token and no lineage.
+    var sponsored: SortedSet<NodeID> = []
 
     /// Starts from the stored keys, and adds those of the settings.
     package init(_ stored: Trust, _ settings: Settings, on platform: Platform) {
@@ -134,6 +136,7 @@ package struct TrustExchange: Sendable {
     /// Adds or replaces the link of a verified peer, and sends it all keys unless its hello shows that it has them.
     package mutating func openLink(with key: PublicKey, _ hello: LinkFrame.Hello, isInitiator: Bool, isLoopback: Bool) {
         links[key.id] = Link(key: key, flags: hello.flags, isInitiator: isInitiator, isLoopback: isLoopback)
+        adoptLineage(in: hello, of: key)
         guard isExchanging, hello.fingerprint != trust.fingerprint else { return }
         // A peer ignores an admin's certificates once it knows that the admin is revoked, or has left.
         func rank(_ key: PublicKey) -> Int {

@@ -52,8 +52,20 @@ public struct Backup: Hashable, Sendable {
 
     /// Whether the backup certainly contains every write that was acknowledged before it began.
     ///
-    /// This does not cover the closed channels of ``withholdingNodes``, or the ``omissions``.
+    /// This does not cover the closed channels of ``withholdingNodes``, or the ``omissions``; ``mayLackData`` does.
     public var isComplete: Bool { gaps.isEmpty }
+
+    /// Whether there are any ``gaps``, ``withholdingNodes`` or ``omissions``, which a scheduled backup should report.
+    public var mayLackData: Bool { !gaps.isEmpty || !allOmissions.isEmpty }
+
+    /// The ``omissions``, and one for each of the ``withholdingNodes``.
+    package var allOmissions: [BackupOmission] {
+        #if MUTANTS
+        if RuntimeMutant.backupOmitsSilently.isEnabled { return [] }
+        #endif
+        return withholdingNodes.map { BackupOmission(closedChannelsOf: $0, hiddenFrom: node) }
+            + omissions.map { BackupOmission($0) }
+    }
 
     var outline: BackupOutline {
         var outline = BackupOutline(node: node, time: time)

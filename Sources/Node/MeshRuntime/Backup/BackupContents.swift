@@ -16,6 +16,7 @@ package struct BackupContents {
     private var channels: [Bytes: [Channel.Stable.Record]] = [:]
     private var channelName: Bytes = Bytes()
     private var channelRecords: [Channel.Stable.Record] = []
+    private var copyCounts: [Bytes: Int] = [:]
     private var dht: [DHT.Change] = []
     private var vault: [Vault.Change] = []
 
@@ -39,7 +40,9 @@ package struct BackupContents {
         switch item {
         case .snapshot, .state, .entry: log.add(item)
         case .gossip(let entry): gossip.append(entry)
-        case .channel(let name): (channelName, channelRecords) = (name, [])
+        case .channel(let name):
+            copyCounts[name] = channelRecords.isEmpty ? copyCounts[name, default: 0] + 1 : 1
+            (channelName, channelRecords) = (name, [])
         case .channelRecord(let record): channelRecords.append(record)
         case .channelEnd: channels[channelName] = channelRecords
         case .dhtRecord(let saved):
@@ -110,6 +113,16 @@ package struct BackupContents {
             try ChannelDirectory.make("\(root)/channels")
             try Self.write(Channel.Stable.self, records, into: ChannelDirectory.path(of: name, in: "\(root)/channels"))
         }
+        #if MUTANTS
+        if RuntimeMutant.restoreForgetsCopies.isEnabled { return }
+        #endif
+        var targets = ChannelCopyTarget.Table()
+        for name in channels.keys.sorted() where includesClosed || ClosedChannelName(qualified: name) == nil {
+            if let count = copyCounts[name], count > 1 { targets[name] = ChannelCopyTarget(restoring: count) }
+        }
+        guard !targets.isEmpty else { return }
+        let path: String = "\(folder)/\(ChannelCopyTarget.fileName)"
+        try ChannelDirectory.replace(path, with: ChannelCopyTarget.encoded(targets))
     }
 
     /// Gives a node all records of a service; once it runs, it drops those of which it is no replica.

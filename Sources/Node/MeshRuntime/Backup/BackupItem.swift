@@ -13,6 +13,8 @@ enum BackupItem: Sendable {
     case entry(Raft.Term, command: Bytes?)
     case gossip(Gossip.Entry)
     /// Starts a channel, and discards a previous one without an end, whose transfer was interrupted.
+    ///
+    /// It appears once for each copy that the channel had. Earlier releases read that, but would reject a new item.
     case channel(Bytes)
     case channelRecord(Channel.Stable.Record)
     case channelEnd(entryCount: Int)

@@ -42,8 +42,10 @@ extension ChannelData {
         }
         for (node, name) in survey.withdrawnEdits { try await sink(.omission(withdrawnEditsOf: node, in: name)) }
         for node in survey.withholdingNodes { try await sink(.withheld(by: node)) }
-        var collector = ChannelCollector(
-            survey.channels { Array(readers[$0] ?? []) }, by: mesh.id, until: SystemClock.now.elapsed + backup.timeout)
+        let sources: [ChannelSources] = survey.channels { Array(readers[$0] ?? []) }
+        let targets: ChannelCopyTarget.Table = Self.copyTargets(in: mesh.configuration.folder)
+        let copies = Dictionary(sources.map { ($0.name, max($0.copyCount, targets[$0.name]?.count ?? 1)) }) { $1 }
+        var collector = ChannelCollector(sources, by: mesh.id, until: SystemClock.now.elapsed + backup.timeout)
         while let step = collector.next(at: SystemClock.now.elapsed) {
             switch step {
             case .gap(let text): try await sink(.gap(text))
@@ -60,11 +62,23 @@ extension ChannelData {
                     case .channelEnd where hasBegun && !hasEnded: hasEnded = true
                     case _: throw WireError.invalid("an item of something else")
                     }
-                    try await sink(item)
+                    try await Self.emit(item, copies: copies[name], to: sink)
                 }
                 collector.note(isSaved: hasEnded, from: node, hasAnswered: isWhole)
             }
         }
+    }
+
+    /// Emits an item of a channel, and with its start the number of copies.
+    private static func emit(_ item: BackupItem, copies: Int?, to sink: BackupItem.Sink) async throws {
+        guard case .channel = item, let copies, copies > 1 else { return try await sink(item) }
+        for _ in 0..<min(copies, ChannelCopyTarget.limit) { try await sink(item) }
+    }
+
+    /// A damaged file costs no data, and the node reports it when it starts.
+    private static func copyTargets(in folder: String?) -> ChannelCopyTarget.Table {
+        let content: [UInt8]? = folder.flatMap { try? WholeFile.read("\($0)/\(ChannelCopyTarget.fileName)") }
+        return content.flatMap { try? ChannelCopyTarget.decoded($0) } ?? ChannelCopyTarget.Table()
     }
 
     // MARK: - Stopped nodes
@@ -72,8 +86,11 @@ extension ChannelData {
     static func save(_ source: OfflineBackup.Source, to sink: BackupItem.Sink) async throws {
         let node: StoppedNode = source.stopped
         let records = (try? MembershipFile(in: node.folder).read())?.latest[node.id]
+        let targets: ChannelCopyTarget.Table = copyTargets(in: node.folder)
         for channel in try ChannelFolder.all(below: node.folder) {
-            for item in items(of: channel, on: node, mark: records?[channel.name]?.progress) { try await sink(item) }
+            for item in items(of: channel, on: node, mark: records?[channel.name]?.progress) {
+                try await emit(item, copies: targets[channel.name]?.count, to: sink)
+            }
         }
         for channel in try FolderInventory(of: node.folder).channelsWithWithdrawnEdits {
             try await sink(.omission(withdrawnEditsOf: node.id, in: channel.qualified))

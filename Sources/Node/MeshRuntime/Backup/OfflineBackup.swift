@@ -50,6 +50,7 @@ package struct OfflineBackup {
         let trust = try transport.trustFile.map { try TrustFile(path: $0).load(for: own) } ?? Trust(own: own)
         try await sink(.origin(of: node, at: SystemClock.now.wall, trust, transport.peers))
         try await sink(.gap(Self.gap))
+        for clause in source.gaps(among: []) { try await sink(.omission("\(own.id) \(clause)")) }
         let known = (trust.contacts + transport.peers).map(\.key).filter { !trust.revoked.contains($0) }
         let memberCount = node.raft?.configuration.members.count ?? Set(known + [own]).count
         let loaded = Source(stopped: source, node: node, bft: bft, memberCount: memberCount)

@@ -28,7 +28,12 @@ extension ControlHandler {
             return ["joined": .flag(true)]
         },
         route("POST /channels/CHANNEL?leave") { channel, _ in ["left": .flag(try await channel.leave())] },
-        route("DELETE /channels/CHANNEL") { channel, _ in ["deleted": .flag(try await channel.delete())] },
+        route("DELETE /channels/CHANNEL") { channel, _ in
+            let isDeleted: Bool = try await channel.delete()
+            let holders: [NodeID] = channel.host.memberships.marks(in: channel.name).keys.sorted()
+            let others: [JSON] = holders.filter { $0 != channel.host.configuration.node.id }.map { .node($0) }
+            return ["deleted": .flag(isDeleted), "remaining": .list(others)]
+        },
         route("POST /channels/CHANNEL?accept-loss") { channel, _ in
             try await channel.acceptLoss()
             return ["accepted": .flag(true)]

@@ -45,7 +45,7 @@ extension ControlHandler {
             let text = try await mesh.inspectWhenRefilled {
                 PrometheusText(
                     $0, lostEvents: lostEvents, channels: mesh.channels.usage, messages: mesh.services.messageCounts,
-                    build: build, diskBytes: diskBytes
+                    build: build, diskBytes: diskBytes, disk: mesh.configuration.space.measure()
                 ).text
             }
             return HTTPResponse(bytes: Array(text.utf8), contentType: PrometheusText.contentType)

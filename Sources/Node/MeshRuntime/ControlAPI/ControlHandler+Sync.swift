@@ -4,18 +4,23 @@ import MeshHTTP
 /// The route that waits until the node has caught up.
 extension ControlHandler {
     static let syncRoutes: [Route] = [
-        Route("POST /sync", options: ["peer="]) { handler, request in
-            let peer = try request.text("peer").map { text in
-                guard let node = NodeID(text: text) else { throw RequestError("write the peer as n7") }
+        Route("POST /sync", options: ["peer=", "without="]) { handler, request in
+            func node(_ text: some StringProtocol) throws -> NodeID {
+                guard let node = NodeID(text: String(text)) else { throw RequestError("write the peer as n7") }
                 return node
             }
-            handler.respond { [mesh = handler.mesh] in try await sync(mesh, with: peer) }
+            let peer: NodeID? = try request.text("peer").map(node)
+            let excused: [NodeID] = try request.text("without")?.split(separator: ",").map(node) ?? []
+            handler.respond { [mesh = handler.mesh] in try await sync(mesh, with: peer, without: excused) }
         }
     ]
 
-    /// Waits until the node has applied everything committed before the request, and has the same gossip state and
-    /// channels as one peer or all, and has been refilled.
-    private static func sync(_ mesh: Mesh, with peer: NodeID?) async throws(MeshError) -> JSON {
+    /// Waits until the node has applied everything committed before the request, has the same gossip state and channels
+    /// as one peer or all, and has what else they hold for it.
+    private static func sync(_ mesh: Mesh, with peer: NodeID?, without excused: [NodeID]) async throws(MeshError)
+        -> JSON
+    {
+        if !excused.isEmpty { try await mesh.stopWaiting(for: excused) }
         func applied(_ status: Mesh.Status) -> UInt64 {
             (status.raft?.appliedIndex ?? status.bft?.appliedIndex)?.rawValue ?? 0
         }
@@ -33,7 +38,7 @@ extension ControlHandler {
             guard error == .outcomeUnknown else { throw error }
         }
         let channels = try await mesh.syncChannels(with: peer)
-        let lacking = try await mesh.syncCopies()
+        let (lacking, unheard) = try await mesh.syncCopies(with: peer, without: excused)
         let status = try await mesh.status
         let separate = try await mesh.inspect { $0.liveSeparateLogMembers ?? [] }
         var diverged = status.problems.filter { problem in
@@ -51,6 +56,7 @@ extension ControlHandler {
             "keys": ["store": .count(status.keyCounts.store), "state": .count(status.keyCounts.gossip)],
             "settled": .flag(matched != nil), "peer": .node(matched?.first),
             "peers": .list((matched ?? []).map { .node($0) }),
+            "unheard": .list(unheard.map { .node($0) }),
             "separateLogs": .list(separate.map { .node($0) }),
             "logProblems": .texts(diverged), "stateProblems": .texts(incomplete + lacking),
             "channels": channels.problems.isEmpty ? .count(channels.channelCount) : .null,

@@ -65,7 +65,10 @@ struct GossipData: ReplicatedData {
                 let (group, gossip) = (inspection.node.groupMembers, inspection.node.gossip)
                 let peers: [NodeID] = inspection.linked.filter { group?.contains($0) ?? true }
                 let isAlone: Bool = peers.isEmpty && inspection.overview.connections.isEmpty && !hasPeers
-                return GossipHandOver.Situation(peers: peers, isAlone: isAlone) { gossip?.version(of: $0) }
+                let connected: [NodeID] = ClusterView(inspection).connected
+                return GossipHandOver.Situation(peers: peers, connected: connected, isAlone: isAlone) {
+                    gossip?.version(of: $0)
+                }
             }
         }
     }

@@ -1,4 +1,4 @@
-import MeshCore
+public import MeshCore
 
 extension Mesh {
     /// How long a report on the node waits for a refill, and again for an audit.
@@ -23,21 +23,51 @@ extension Mesh {
         return try await inspect(body)
     }
 
-    /// Waits until the node has what its peers held for it, and has counted and begun to repair its own copies.
+    /// Lets a node that waits for some members become ready without the data that only they hold.
     ///
-    /// - Returns: What the node still lacks after the operation timeout.
-    func syncCopies() async throws(MeshError) -> [String] {
-        try await copies.wait(atMost: configuration.operationTimeout) { $0.refilling == nil }
-        if let kinds = copies.refilling {
-            let names: String = kinds.isEmpty ? "" : " (\(kinds.map(\.name).joined(separator: ", ")))"
-            return ["the node is still fetching data\(names) that its peers hold for it"]
+    /// If such a member returns, it still sends what this node lacks.
+    ///
+    /// - Throws: ``MeshError/configuration(_:)`` if one is no other member of the cluster.
+    public func stopWaiting(for members: [NodeID]) async throws(MeshError) {
+        let known: [NodeID] = try await view.members + (copies.refill?.sources ?? [])
+        if let stranger = members.first(where: { !known.contains($0) }) {
+            throw .configuration("\(stranger) is no other member of this node's cluster")
         }
-        _ = try await copies.audit(isThorough: true, timeout: configuration.operationTimeout)
+        copies.excuse(members)
+        post(.voteWithout(members))
+    }
+
+    /// Waits until the node has what its peers hold for it now, and has counted and begun to repair its own copies.
+    ///
+    /// - Returns: Why it may lack something, and the members that it has done without.
+    func syncCopies(with peer: NodeID?, without excused: [NodeID]) async throws(MeshError) -> (
+        problems: [String], unheard: [NodeID]
+    ) {
+        // A peer that has just gone down costs the timeout of one question.
+        let timeout: Interval = max(configuration.operationTimeout, PeerQuery.offers.timeout * 2)
+        try await copies.wait(atMost: timeout) { $0.refilling == nil }
+        if copies.refilling != nil, let refill = copies.refill { return ([refill.explanation], []) }
+        var catchUp: CatchUp = CatchUp(with: peer, without: excused, within: timeout, at: SystemClock.now.elapsed)
+        if asksAfresh {
+            catchUp = try await run(catchUp)
+            guard catchUp.hasSucceeded else { return ([catchUp.refill.explanation], []) }
+        }
+        guard try await copies.audit(isThorough: true, timeout: timeout + PeerQuery.offers.timeout) != nil else {
+            return (["this node is still counting its copies; raise the setting \"patience\""], catchUp.unheard)
+        }
         #if MUTANTS
-        if RuntimeMutant.syncIgnoresDoubt.isEnabled { return [] }
+        if RuntimeMutant.syncIgnoresDoubt.isEnabled { return ([], catchUp.unheard) }
         #endif
         try await copies.wait(atMost: configuration.operationTimeout) { $0.doubtful.isEmpty }
-        return copies.doubtful.map { "some data (\($0.name)) has no known copy, and may be lost" }
+        return (copies.doubtful.map { "some data (\($0.name)) has no known copy, and may be lost" }, catchUp.unheard)
+    }
+
+    /// A node without a disk or a key holds no copies.
+    private var asksAfresh: Bool {
+        #if MUTANTS
+        if RuntimeMutant.syncUsesOldRefill.isEnabled { return false }
+        #endif
+        return copies.refill != nil
     }
 
     /// Whether the node can be taken out without a loss, as `GET /status` reports it.
@@ -47,16 +77,13 @@ extension Mesh {
         let refilling: [DataKind]? = copies.refilling
         let timeout: Interval = recounts ? configuration.operationTimeout : Self.reportTimeout
         let audit: Audit.Result? = try await copies.audit(isThorough: recounts, timeout: timeout)
-        var obstacles: [Obstacle] = audit?.obstacles ?? [Obstacle(cause: "it is counting copies", remedy: "ask again")]
-        if audit?.view.isInCluster == false {
-            obstacles.append(Obstacle(cause: "it is cut off from its cluster", remedy: "see its problems"))
-        } else if refilling != nil {
-            obstacles.append(Obstacle(cause: "it is refilling", remedy: "wait for it"))
-        }
+        let verdict: Dispensability = Dispensability(
+            audit: audit, isRefilling: refilling != nil, isByzantine: configuration.bft != nil,
+            admins: queries.transport?.admins.map(\.id) ?? [])
         let held: [(String, JSON)] = (audit?.counts ?? []).map { ($0.kind.name, .count($0.heldCount)) }
         return [
-            "safeToRemove": .flag(obstacles.isEmpty), "safeToWipe": .flag(obstacles.allSatisfy(\.needsOnlyKey)),
-            "reasons": .texts(obstacles.map { "\($0.cause); \($0.remedy)" }),
+            "safeToRemove": .flag(verdict.canLoseNode), "safeToWipe": .flag(verdict.canLoseDisk),
+            "reasons": .texts(verdict.obstacles.map { "\($0.cause); \($0.remedy)" }),
             "refilling": .texts((refilling ?? []).map(\.name)), "held": .object(held), "counted": .flag(audit != nil),
         ]
     }

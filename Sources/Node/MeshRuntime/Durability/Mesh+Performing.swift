@@ -7,7 +7,7 @@ extension Mesh {
             services.invalidateMembers()
             channels.invalidateCluster()
             var view: ClusterView = try await inspect { ClusterView($0) }
-            view.isDeparting = mailbox.isDeparting
+            (view.isDeparting, view.lostLogCount) = (mailbox.isDeparting, copies.lostLogCount)
             return view
         }
     }
@@ -34,10 +34,9 @@ extension Mesh {
             }
         case .check(let kind, let holdings, offeredBy: let peer):
             return (try? await data(of: kind).confirm(holdings, of: peer)).map { .flags($0) } ?? .failure("")
-        case .ask(let node, let query):
-            guard let items = await queries.items(of: node, query) else { return .failure("") }
-            channels.noteContact(with: node)
-            return .items(items)
+        case .ask(let node, let query): return await ask(node, query, timeout: query.timeout)
+        case .askForOffer(let node, let timeout): return await ask(node, .offers, timeout: timeout)
+        case .finishRefill: if let folder = configuration.folder { RefillMarker(in: folder).remove() }
         case .send(let kind, let holdings, to: let peer): await data(of: kind).send(holdings, to: peer)
         case .fetch(let kind, let holdings, from: let peer): await data(of: kind).fetch(holdings, from: peer)
         case .syncGossip(let peer): return (try? await syncGossip(with: peer)) == [peer] ? .done : .failure("")
@@ -64,6 +63,12 @@ extension Mesh {
         return .done
     }
 
+    private func ask(_ node: NodeID, _ query: PeerQuery, timeout: Interval) async -> DataResult {
+        guard let items = await queries.items(of: node, query, timeout: timeout) else { return .failure("") }
+        channels.noteContact(with: node)
+        return .items(items)
+    }
+
     /// Returns what the gossip state has of a node's last audit; `nil` if there is no such state.
     func lastAudit(of node: NodeID) async throws(MeshError) -> Audit.Summary? {
         try await inspect { inspection in
@@ -84,6 +89,12 @@ extension ClusterView {
         self.init(of: node.id, members: members, running: running)
         linked = inspection.linked.sorted()
         isInCluster = inspection.isInCluster && node.raft?.isAmnesiac != true
-        lostLogCount = inspection.problemCounts[.logLost] ?? 0
+        leader = isInCluster && !inspection.overview.connections.isEmpty ? node.raft?.leader : nil
+        let old: [NodeID] = linked.filter { inspection.overview.connections[$0]?.mayIgnoreQueries == true }
+        // The release of a peer beyond the neighbours in an overlay is unknown.
+        let current: Set<NodeID> = old.isEmpty ? reachable : Set(linked).subtracting(old)
+        connected = running.filter(current.contains)
+        let group: Set<NodeID>? = node.groupMembers ?? inspection.bft.map { Set($0.voters) }
+        outsiders = members.filter { group?.contains($0) != true }
     }
 }

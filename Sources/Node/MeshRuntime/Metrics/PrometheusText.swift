@@ -10,7 +10,7 @@ struct PrometheusText {
 
     init(
         _ inspection: NodeInspection, lostEvents: UInt64, channels: ChannelHost.Usage,
-        messages: SecureMessageCounts, build: String, diskBytes: Int? = nil
+        messages: SecureMessageCounts, build: String, diskBytes: Int? = nil, disk: DiskSpace? = nil
     ) {
         let (node, counters) = (inspection.node, inspection.counters)
         text += "# HELP mesh_build_info The build of the program.\n# TYPE mesh_build_info gauge\n"
@@ -26,6 +26,10 @@ struct PrometheusText {
         gauge("mesh_links", "Peers with a link.", UInt64(UInt(inspection.linked.count)))
         addHealth(inspection)
         if let diskBytes { gauge("mesh_disk_bytes", "Disk space of the log and the channels.", UInt64(diskBytes)) }
+        if let disk {
+            gauge("mesh_disk_free_bytes", "Free space on the disk of the log.", UInt64(disk.free))
+            gauge("mesh_disk_reserve_bytes", "Free space below which new data is refused.", UInt64(disk.reserve))
+        }
         add(inspection.transport)
         add(inspection.metrics.readings)
         if let bytes = CurrentProcess.residentBytes { gauge("mesh_memory_bytes", "Resident memory in bytes.", bytes) }

@@ -27,11 +27,16 @@ extension Mesh {
             try await emit(
                 confirm(holdings, of: kind, to: asker) { try await $0.confirm(holdings, announcedBy: node, to: asker) })
         case .offers:
-            guard try await isMember(asker) else { return }
+            let view: ClusterView = try await view
+            guard view.members.contains(asker) else { return }
             var offer = Offer(run: copies.run)
             for kind in DataKind.allCases {
                 // A kind that has failed is a problem of its own, and must not hide the others.
-                offer.add((try? await data(of: kind).holdings()) ?? [], of: kind, for: asker)
+                do { offer.add(try await data(of: kind).holdings(), of: kind, for: asker, in: view) } catch {
+                    // A node that is stopping would offer nothing at all.
+                    guard error != .notRunning, error != .cancelled else { throw error }
+                    offer.isPartial = true
+                }
             }
             for item in offer.items { try await emit(item) }
         case .losses(without: let node):

@@ -242,6 +242,7 @@ extension VaultError {
         case .tooLarge: return 413
         case .unavailable, .unconfirmed: return 503
         case .cryptographyFailed: return 500
+        case .noSpace: return 507
         }
     }
 }

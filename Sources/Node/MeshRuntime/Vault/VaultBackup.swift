@@ -11,6 +11,9 @@ package struct VaultBackup: Sendable {
     /// The size of the largest encoded object.
     private static let singleByteLimit: Int = Vault.valueByteLimit + (1 << 20)
 
+    /// Where a group ends; a guess at what keeps the replicas busy without delaying other requests for long.
+    private static let groupLimit: (count: Int, bytes: Int) = (32, 1 << 20)
+
     /// The encoded objects.
     private let entries: [Bytes]
 
@@ -47,6 +50,22 @@ package struct VaultBackup: Sendable {
             if !object.record.value.isDeleted { entries.append(Vault.encoding(of: object)) }
         }
         self.entries = entries
+    }
+
+    /// The indices of the objects, in groups that are restored concurrently and so share round trips and syncs.
+    package var groups: [Range<Int>] {
+        var groups: [Range<Int>] = []
+        var start: Int = 0
+        var byteCount: Int = 0
+        for (index, entry) in entries.enumerated() {
+            byteCount += entry.count
+            guard index + 1 - start == Self.groupLimit.count || byteCount >= Self.groupLimit.bytes || index + 1 == count
+            else { continue }
+            groups.append(start..<index + 1)
+            start = index + 1
+            byteCount = 0
+        }
+        return groups
     }
 
     /// Returns a backup of one of the objects.

@@ -112,7 +112,11 @@ struct VaultData: ReplicatedData {
         if service != nil { return true }
         let (group, reachable) = try await mesh.inspect { ($0.node.groupMembers, $0.peers.reachable) }
         let peers: [NodeID] = reachable.filter { group?.contains($0) != false }
-        return await !mesh.peers(among: peers, answering: .services, with: .service(.vault), wantsAll: false).isEmpty
+        let sign: Bytes = SurveyItem.service(.vault).bytes
+        let answers: [NodeID: [Bytes]] = await mesh.queries.answers(of: peers, .services) { $0.contains(sign) }
+        var lacksVault: RollCall = RollCall()
+        for (peer, items) in answers { lacksVault.record(!items.contains(sign), from: peer) }
+        return lacksVault.verdict(of: try await mesh.view.connected.filter(peers.contains) + answers.keys) != .yes
     }
 
     private func makeDependencies(of service: Service<Vault.Node>) async throws(MeshError) -> Vault.Dependencies {

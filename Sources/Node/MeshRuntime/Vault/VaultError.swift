@@ -23,6 +23,8 @@ public struct VaultError: Error, Equatable, Sendable, CustomStringConvertible {
         case corrupt
         /// OpenSSL failed.
         case cryptographyFailed = "cryptography-failed"
+        /// A disk is nearly full.
+        case noSpace = "no-space"
     }
 
     public let reason: Reason
@@ -47,7 +49,7 @@ public struct VaultError: Error, Equatable, Sendable, CustomStringConvertible {
 
     init(_ error: MeshError) {
         let reason: Reason = error.isForbidden ? .accessDenied : error == .tooLarge ? .tooLarge : .unavailable
-        self.init(reason, "\(error)", isDefinite: error.isDefinite)
+        self.init(error.isLackOfSpace ? .noSpace : reason, "\(error)", isDefinite: error.isDefinite)
     }
 
     init(_ failure: Vault.Failure, _ outcome: Vault.Outcome) {

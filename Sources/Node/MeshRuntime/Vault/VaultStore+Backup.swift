@@ -58,7 +58,7 @@ extension VaultStore {
     ///
     /// The node needs the key that made the backup.
     ///
-    /// It stops at the first object that fails, and can be repeated.
+    /// It restores several objects at a time, stops once one has failed, and can be repeated.
     ///
     /// - Parameters:
     ///   - overwrite: Whether to also replace the values that differ from the backup.
@@ -69,8 +69,21 @@ extension VaultStore {
     ) async throws(VaultError) -> [Restored] {
         let backup = try VaultBackup(backup)
         var results: [Restored] = []
-        for index in 0..<backup.count {
-            results.append(try await restore(object: backup.object(index), overwrite: overwrite, force: force))
+        for group in backup.groups {
+            let tasks = group.map { index in
+                Task { () -> Result<Restored, VaultError> in
+                    do throws(VaultError) {
+                        return .success(
+                            try await restore(object: backup.object(index), overwrite: overwrite, force: force))
+                    } catch {
+                        return .failure(error)
+                    }
+                }
+            }
+            var outcomes: [Result<Restored, VaultError>] = []
+            for task in tasks { outcomes.append(await task.value) }
+            for outcome in outcomes { results.append(try outcome.get()) }
+            if Task.isCancelled { throw VaultError(MeshError.cancelled) }
         }
         return results
     }

@@ -19,8 +19,9 @@ extension Tab {
 
         init(_ plan: Plan) {
             let id = plan.node.node
-            gossip = Gossip.Node(
-                id: id, peers: [], settings: Gossip.Settings(interval: .seconds(2)), random: plan.random)
+            var gossipSettings = Gossip.Settings(interval: .seconds(2))
+            gossipSettings.keepsDeletions = plan.keepsDeletions
+            gossip = Gossip.Node(id: id, peers: [], settings: gossipSettings, random: plan.random)
             let settings = Broadcast.Settings(receiptTimeout: .seconds(2), maxPayloadBytes: 1 << 20)
             broadcast = Broadcast.Node(id: id, peers: [], settings: settings, random: plan.random)
         }

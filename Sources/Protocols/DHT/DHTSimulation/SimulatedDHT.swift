@@ -77,6 +77,9 @@ package struct SimulatedDHT: ServiceHosting {
         case .timer(.node(let timer)):
             applyFaults(at: now, &outbox)
             run(.timer(timer), at: now, &outbox)
+            // A broken invariant stays broken, so checks at timers find it at a fraction of the cost.
+            node.checkInvariants()
+            if timer == .republish || timer == .expiry { node.store.checkInvariants() }
         case .timer(.cryptography): for delayed in provider.takeAnswers() { answer(delayed, at: now, &outbox) }
         case .command(let request):
             // The checker derives the command before the step, in which a change of members may end other requests.

@@ -110,16 +110,14 @@ extension DHT.Node {
         outbox.setTimer(.expiry, at: max(instant, now + .seconds(1)))
     }
 
-    /// - Complexity: O(number of records).
+    /// - Complexity: O(log records) for each that is due, and O(reservations).
     mutating func handleExpiryTimer(_ outbox: inout Effects) {
         var changes: [DHT.Change] = []
         var next = Instant.distantFuture
         let now = now
-        store.visit { location, record in
+        store.visit(dueAt: now) { location, record in
             guard now < record.retainedUntil else { return changes.append(.drop(location)) }
-            let keepsValue = record.value(at: now) != nil
-            if record.value != nil, !keepsValue { changes.append(.hold(location, record.header)) }
-            next = min(next, keepsValue ? record.expires : record.retainedUntil)
+            if record.value(at: now) == nil { changes.append(.hold(location, record.header)) }
         }
         for (location, reservation) in store.reservations {
             if now < reservation.expires {
@@ -130,6 +128,6 @@ extension DHT.Node {
         }
         for due in changes { change(due, &outbox) }
         nextExpiry = .distantFuture
-        scheduleExpiry(at: next, &outbox)
+        scheduleExpiry(at: min(next, store.nextDeadline), &outbox)
     }
 }

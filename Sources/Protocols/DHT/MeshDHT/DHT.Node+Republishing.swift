@@ -8,6 +8,7 @@ extension DHT.Node {
 
     /// Makes the next republication start within an interval, unless it is due at least as soon.
     mutating func scheduleRepublishing(within delay: Interval, _ outbox: inout Effects) {
+        if store.count > 0, delay < settings.republishInterval { needsFullRound = true }
         guard store.count > 0, republishDelay.map({ delay < $0 }) ?? true else { return }
         republishDelay = delay
         let jittered = Random.interval(delay - delay / 4, delay, from: random.bits(.republishJitter, nextNumber))
@@ -21,7 +22,27 @@ extension DHT.Node {
         #if MUTANTS
         if Mutant.dhtNeverRepublishes.isEnabled { return }
         #endif
-        if republishQueue.isEmpty { republishQueue = store.locations }
+        guard republishQueue.isEmpty else { return }
+        if settings.isAudited, knowsAllMembers, suspects.isEmpty, !needsFullRound { return beginQuietRound(&outbox) }
+        needsFullRound = false
+        republishQueue = store.locations
+    }
+
+    /// Does what audits do not: hands over surplus copies, and finds silent replicas, for which others must stand in.
+    private mutating func beginQuietRound(_ outbox: inout Effects) {
+        var surplus: [Hash256] = []
+        var replicas: SortedMap<NodeID, Bool> = SortedMap()
+        let all: [KeyedNode] = members + (isClient ? [] : [own])
+        store.visit { location, record in
+            var nearest = DHT.Nearest(max(settings.replicas, record.replicas), to: location)
+            nearest.offer(all) { _ in false }
+            if !nearest.contacts.contains(own) { surplus.append(location) }
+            for contact in nearest.contacts { replicas[contact.node] = true }
+        }
+        republishQueue = surplus
+        var probe = makeOperation(.probe, own.id, timeout: backgroundTimeout)
+        for member in members where replicas.contains(member.node) { probe.add(member, paths: 1, isSuspect: false) }
+        if !probe.peers.isEmpty { start(probe, &outbox) }
     }
 
     mutating func repair(_ locations: [Hash256], with peer: NodeID, _ outbox: inout Effects) {

@@ -37,16 +37,21 @@ extension DHT {
         var refreshDelay: Interval = .milliseconds(500)
 
         package internal(set) var store = Store()
+        /// No record is due earlier.
         var nextExpiry: Instant = .distantFuture
         /// The locations that remain to be republished in this round.
         var republishQueue: [Hash256] = []
         /// The locations that some replica is known to lack, which come first.
         var repairQueue: [Hash256] = []
+        /// Whether the node has started, or its members or their reachability have changed, since the last full round.
+        var needsFullRound: Bool = false
+        /// The number of ``operations`` that republish, which is at its limit while either queue has a location.
         var republishingCount: Int = 0
         var republishDelay: Interval?
         /// `nil` unless the node is leaving.
         package internal(set) var handOver: HandOver?
 
+        /// Between steps, each slot holds the unfinished operation with its id, and the node is ticking if any does.
         var operations: SortedMap<UInt64, Slot> = SortedMap()
         var nextNumber: UInt64
         var isTicking: Bool = false
@@ -81,6 +86,31 @@ extension DHT {
             self.random = random
             self.table = RoutingTable(center: own.id)
             self.nextNumber = 1 + random.bits(.firstNumber) >> 18
+        }
+
+        /// Checks what holds between steps, apart from the store's own invariants.
+        ///
+        /// - Complexity: O(operations).
+        package func checkInvariants() {
+            var republishing: Int = 0
+            var handingOver: Int = 0
+            for (id, slot) in operations {
+                invariant(slot.operation?.id == id, "an operation is back in its slot")
+                invariant(slot.operation?.phase != .finished, "a finished operation is removed")
+                if slot.operation?.purpose == .republish { republishing += 1 }
+                if slot.operation?.purpose == .handOver, slot.operation?.request == handOver?.number {
+                    handingOver += 1
+                }
+            }
+            invariant(republishing == republishingCount, "every republication is counted")
+            invariant(handingOver == handOver?.activeCount ?? 0, "a hand-over waits for exactly its operations")
+            invariant(
+                republishing == Self.republishingLimit || handOver != nil
+                    || repairQueue.isEmpty && republishQueue.isEmpty,
+                "a record waits only for other republications")
+            invariant(isTicking || operations.isEmpty && queries.isEmpty, "every request can time out")
+            invariant(store.count == 0 || republishDelay != nil, "a node with records has a republication scheduled")
+            invariant(nextExpiry <= store.nextDeadline, "the next sweep is scheduled for the earliest deadline")
         }
 
         package mutating func restore(_ stable: Store) { store = stable }

@@ -29,6 +29,10 @@ extension DHT {
         package var formerWriterLimit: Int = 16
         /// Whether a write takes its sequence number from the clock while a voter is silent; on.
         package var usesClock: Bool = true
+        /// Whether the host finds missing copies and has them repaired, as that of a real node does; off.
+        ///
+        /// Records that are in place are then republished only after a change, or while a member is silent.
+        package var isAudited: Bool = false
 
         package init() {}
 

@@ -55,12 +55,14 @@ extension DHT {
 
     /// The verified records and the reservations that a node holds, by location.
     package struct Store: StableState {
-        /// The records, split by the last byte of their locations so that an insertion moves few of them.
-        private var shards: SortedMap<UInt64, SortedMap<Hash256, DHT.Record>> = SortedMap()
+        /// Each record is well formed, and lies at the location of its key.
+        private var held: BTreeMap<RankedHash, DHT.Record> = BTreeMap()
+        /// Exactly the records that will lose their value or end, ranked by when.
+        private var deadlines: BTreeMap<RankedHash, Bool> = BTreeMap()
+        /// Each is above the sequence number of the record at its location.
         package private(set) var reservations: SortedMap<Hash256, Reservation> = SortedMap()
-        /// The bytes held for each origin, by its id.
+        /// The bytes held for each origin, by its id; they add up to ``byteCount``.
         package private(set) var usage: SortedMap<Hash256, Int> = SortedMap()
-        package private(set) var count: Int = 0
         package private(set) var byteCount: Int = 0
 
         /// Whether the log was damaged.
@@ -70,18 +72,55 @@ extension DHT {
 
         package init() {}
 
+        /// - Complexity: O(records).
+        package func checkInvariants() {
+            var counted: SortedMap<Hash256, Int> = SortedMap()
+            var deadlineCount: Int = 0
+            visit { location, record in
+                invariant(record.header.isWellFormed, "a held record is well formed")
+                invariant(record.key.location == location, "a record lies at the location of its key")
+                invariant(record.value == nil || !record.isDeletion, "a deletion has no value")
+                counted[record.origin.id, default: 0] += record.byteCount
+                guard let deadline = Self.deadline(of: record, at: location) else { return }
+                invariant(deadlines.contains(deadline), "a record that ends has a deadline")
+                deadlineCount += 1
+            }
+            invariant(deadlineCount == deadlines.count, "each deadline belongs to a held record")
+            invariant(counted == usage, "an origin's usage is the size of its records")
+            invariant(usage.values.reduce(0, +) == byteCount, "the origins' usage adds up to the total")
+            for (location, reservation) in reservations {
+                invariant(reservation.sequence > self[location]?.sequence ?? 0, "a reservation is above its record")
+            }
+        }
+
+        package var count: Int { held.count }
+
         package static var amnesia: Change? { .amnesia }
 
-        package subscript(location: Hash256) -> DHT.Record? { shards[location.word3 & 0xff]?[location] }
+        package subscript(location: Hash256) -> DHT.Record? { held[Self.key(of: location)] }
 
         /// The locations of all records.
-        package var locations: [Hash256] { shards.values.flatMap { $0.keys } }
+        package var locations: [Hash256] { held.map { $0.key.hash } }
 
         /// Calls a function with every record.
         package func visit(_ body: (Hash256, DHT.Record) -> Void) {
-            for shard in shards.values {
-                for (location, record) in shard { body(location, record) }
+            for (key, record) in held { body(key.hash, record) }
+        }
+
+        /// When the next record loses its value or ends.
+        var nextDeadline: Instant {
+            var earliest = deadlines.makeIterator()
+            return earliest.next().map { Instant(nanoseconds: $0.key.rank) } ?? .distantFuture
+        }
+
+        /// Calls a function with every record whose deadline has come, in the order of ``locations``.
+        func visit(dueAt now: Instant, _ body: (Hash256, DHT.Record) -> Void) {
+            var due: BTreeMap<RankedHash, DHT.Record> = BTreeMap()
+            for (deadline, _) in deadlines {
+                guard deadline.rank <= now.nanoseconds else { break }
+                due[Self.key(of: deadline.hash)] = self[deadline.hash]
             }
+            for (key, record) in due { body(key.hash, record) }
         }
 
         package var records: [Change] {
@@ -105,16 +144,25 @@ extension DHT {
             }
         }
 
-        private mutating func replace(at location: Hash256, with record: DHT.Record?) {
-            if let old = self[location] { account(old, -1) }
-            if let record { account(record, 1) }
-            shards[location.word3 & 0xff, default: SortedMap()][location] = record
+        /// Snapshots and digests list the records by the last byte of their locations first.
+        private static func key(of location: Hash256) -> RankedHash {
+            RankedHash(location, rank: Int64(location.word3 & 0xff))
         }
 
-        private mutating func account(_ record: DHT.Record, _ sign: Int) {
+        private static func deadline(of record: DHT.Record, at location: Hash256) -> RankedHash? {
+            let time: Instant = record.value == nil ? record.retainedUntil : min(record.expires, record.retainedUntil)
+            return time == .distantFuture ? nil : RankedHash(location, rank: time.nanoseconds)
+        }
+
+        private mutating func replace(at location: Hash256, with record: DHT.Record?) {
+            if let old = held.set(record, for: Self.key(of: location)) { account(old, at: location, -1) }
+            if let record { account(record, at: location, 1) }
+        }
+
+        private mutating func account(_ record: DHT.Record, at location: Hash256, _ sign: Int) {
+            if let deadline = Self.deadline(of: record, at: location) { deadlines[deadline] = sign > 0 ? true : nil }
             let used = (usage[record.origin.id] ?? 0) + sign * record.byteCount
             usage[record.origin.id] = used > 0 ? used : nil
-            count += sign
             byteCount += sign * record.byteCount
         }
     }

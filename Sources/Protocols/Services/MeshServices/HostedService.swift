@@ -55,6 +55,16 @@ package struct HostedService<Service: ServiceMachine>: ServiceHosting {
     /// The requests that wait for ``takeRequest()``; `nil` if requests are outputs.
     private var requests: Ring<Cryptography.Request>?
 
+    #if !hasFeature(Embedded)
+    /// Traps unless the fields agree between two steps; only simulations call it.
+    package func checkInvariants() {
+        guard let requests else { return }
+        invariant(hasStarted || requests.isEmpty, "a service has its members before it works")
+        let ids: [UInt64] = (0..<requests.count).map { requests[$0].id }
+        invariant(SortedSet(ids).count == requests.count, "each answer has one request")
+    }
+    #endif
+
     /// - Parameter queuesRequests: Whether cryptographic requests wait for ``takeRequest()``. As outputs they wait for
     ///   the sync of earlier records, and the records that their answers cause then need another.
     package init(_ node: Service, queuesRequests: Bool = false) {

@@ -42,6 +42,18 @@ package struct ServiceQueue<Command: Sendable, Reply: Sendable, Failure: Sendabl
     private var pending: SortedMap<UInt64, (reply: Reply, deadline: Instant)> = SortedMap()
     private var lastRequest: UInt64 = 0
 
+    #if !hasFeature(Embedded)
+    /// Traps unless the fields agree with each other; only simulations call it.
+    package func checkInvariants() {
+        invariant(byteCount == batch.frames.reduce(0) { $0 + $1.content.count }, "the byte count is that of the frames")
+        let charged: Int = limitsEachPeer ? byteCount + batch.frames.count * Self.frameOverhead : 0
+        invariant(peerByteCounts.values.reduce(0, +) == charged, "peers are charged for exactly the queued frames")
+        invariant(batch.members == nil || batch.members == members, "the service gets the latest members")
+        invariant(isRunning || isIdle && pending.isEmpty, "nothing waits for a service that does not run")
+        invariant(pending.keys.allSatisfy { $0 <= lastRequest }, "the id of a request is not used again")
+    }
+    #endif
+
     /// - Parameter limitsEachPeer: Whether each peer has its own ``byteLimit``, so that none can crowd out the others.
     package init(limitsEachPeer: Bool) { self.limitsEachPeer = limitsEachPeer }
 

@@ -41,7 +41,7 @@ extension Vault {
 
     /// The objects on a node's disk.
     package struct Stable: StableState {
-        package private(set) var objects: SortedMap<Hash256, Object> = SortedMap()
+        package private(set) var objects: BTreeMap<Hash256, Object> = BTreeMap()
         /// The chunks that were written after the last record.
         private var staged: SortedMap<Hash256, Bytes> = SortedMap()
 
@@ -51,7 +51,7 @@ extension Vault {
 
         package var records: [Change] {
             var changes: [Change] = []
-            for object in objects.values {
+            for (_, object) in objects {
                 for (hash, chunk) in zip(object.record.value.chunks, object.chunks) {
                     changes.append(.chunk(hash, chunk))
                 }

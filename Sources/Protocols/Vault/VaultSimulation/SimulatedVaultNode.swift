@@ -76,7 +76,10 @@ package struct SimulatedVaultNode: ServiceHosting {
             updateMembers(at: now, &outbox)
         case .timer(.retry): run(.timer(.retry), at: now, &outbox)
         case .timer(.queue): run(.timer(.queue), at: now, &outbox)
-        case .timer(.sync): run(.timer(.sync), at: now, &outbox)
+        case .timer(.sync):
+            run(.timer(.sync), at: now, &outbox)
+            // A broken invariant stays broken, so checks at this timer find it at a fraction of the cost.
+            node.checkInvariants()
         case .timer(.cryptography): answerRequests(at: now, &outbox)
         case .receive(let message, from: let peer):
             if !isOutside { run(.receive(message, from: peer), at: now, &outbox) }

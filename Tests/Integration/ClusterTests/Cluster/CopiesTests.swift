@@ -9,7 +9,7 @@ struct CopiesTests {
     private let nodes: NodeProcesses
 
     init() throws {
-        nodes = try NodeProcesses(["a", "b", "c"], options: ["--patience", "60s"])
+        nodes = try NodeProcesses(["a", "b", "c"], options: ["--patience", "60s"] + NodeProcesses.manualCopies)
         try run("propose a put k v")
     }
 

@@ -7,7 +7,7 @@ import Testing
 @Suite("A departure hides no loss, and a revoked node does not return")
 struct DepartureTests {
     private func cluster() throws -> NodeProcesses {
-        let nodes = try NodeProcesses(["a", "b", "c"])
+        let nodes = try NodeProcesses(["a", "b", "c"], options: NodeProcesses.manualCopies)
         for name in nodes.names {
             try #require(nodes.eventually { nodes.json("/status", of: name)?["peers"]?.array?.count == 2 })
         }

@@ -258,6 +258,7 @@ struct LostLogTests {
         for name in ["a", "b"] { nodes.kill(name) }
         try nodes.replace("b", with: "older")
         for name in ["b", "c"] { try nodes.start(name) }
+        try nodes.letVote("b", without: "a")
         try nodes.put("second", at: "c")
         try nodes.start("a")
         // After a split vote the terms differ, and Raft replaces one of the writes.
@@ -286,6 +287,7 @@ struct LostLogTests {
         #expect(nodes.stop("a") == 0)
         try nodes.replace("b", with: "older")
         for name in ["b", "c"] { try nodes.start(name) }
+        try nodes.letVote("b", without: "a")
         try nodes.put("new", at: "c")
         // The process that has voted is not the one that meets the evidence.
         nodes.kill("b")
@@ -382,6 +384,12 @@ extension NodeProcesses {
 
     fileprivate func put(_ value: String, at name: String) throws {
         try require { try MeshCommand.run(["propose", name, "put", "k", value], folder: folder).status == 0 }
+    }
+
+    /// Overrides the wait of a voter whose folder is a copy.
+    fileprivate func letVote(_ name: String, without other: String) throws {
+        try #require(logs("this node's log is a copy", at: name))
+        _ = try mesh("sync \(name) --without \(other)")
     }
 
     /// The first value that a node returns.

@@ -126,7 +126,7 @@ struct NodeFailureTests {
     }
 
     @Test(
-        "A full disk stops a node with the reason; its acknowledged writes are there after a restart",
+        "A disk that another program fills stops a node with the reason, and no acknowledged write is lost",
         .enabled(if: canMount, "this user may not mount a file system"))
     func full() throws {
         let nodes = try NodeProcesses([])
@@ -134,24 +134,61 @@ struct NodeFailureTests {
         // The log has a small disk of its own, which is copied out of the mounts that only this shell sees.
         let script = """
             mkdir a/log && mount -t tmpfs -o size=12m none a/log || exit 9
-            "$1" node run a --segment 1048576 2>errors &
+            "$1" node run a --segment 4096 2>errors &
             for number in $(seq 1 200); do
                 head -c 200000 /dev/zero | tr '\\\\0' x | "$1" propose a put "key$number" - 2>>refusals || break
                 echo "$number" >acknowledged
             done
+            # Deletions may use the reserve.
+            for number in $(seq 1 200); do
+                cat /dev/zero >>a/log/other 2>/dev/null
+                "$1" propose a delete absent 2>>refusals || break
+            done
             wait $!
             echo $? >status
+            rm a/log/other
             cp -r a/log copy
             """
         try #require(try Self.shell(["unshare", "-rm", "bash", "-c", script], in: nodes.folder) != 9)
         #expect(text("status", nodes) == "1\n")
         let errors = text("errors", nodes)
+        #expect(text("refusals", nodes).contains("no space: "))
         #expect(errors.contains("the disk or the quota is full; free some space"), "\(errors)")
         let count = try #require(Int(text("acknowledged", nodes).dropLast()))
         #expect(count > 5)
         try FileManager.default.removeItem(atPath: nodes.path("a") + "/log")
         try FileManager.default.moveItem(atPath: nodes.path("copy"), toPath: nodes.path("a") + "/log")
         try Self.expectValues(of: count, characters: 200_000, at: nodes)
+    }
+
+    @Test(
+        "A nearly full disk refuses new data, allows a restart and deletions, and then takes data again",
+        .enabled(if: canMount, "this user may not mount a file system"))
+    func nearlyFull() throws {
+        let nodes = try NodeProcesses([])
+        #expect(try MeshCommand.run(["init", "a"], folder: nodes.folder).status == 0)
+        let script = """
+            mkdir a/log && mount -t tmpfs -o size=16m none a/log || exit 9
+            mesh=$1
+            trap 'kill $!; wait' EXIT
+            put() { head -c 400000 /dev/zero | "$mesh" propose a put "$1" - 2>refusal; }
+            soon() { for _ in $(seq 300); do "$@" && return; sleep 0.1; done; exit 1; }
+            "$mesh" node run a --segment 65536 2>errors &
+            soon put 0
+            count=0
+            while put $((count + 1)); do count=$((count + 1)); done
+            grep -q 'no space' refusal || exit 2
+            kill $!; wait
+            "$mesh" node run a --segment 65536 2>errors &
+            soon "$mesh" propose a get $count >/dev/null
+            soon grep -q 'only its reserve' errors
+            "$mesh" set a key value && exit 3
+            for key in $(seq $count); do "$mesh" propose a delete $key || exit 4; done
+            soon grep -q 'resolved: disk-nearly-full' errors
+            for key in $(seq $((count - 1))); do soon put new$key; done
+            """
+        let status = try Self.shell(["unshare", "-rm", "bash", "-c", script], in: nodes.folder)
+        #expect(status == 0, "\(text("refusal", nodes)) \(text("errors", nodes))")
     }
 
     @Test(

@@ -8,7 +8,8 @@ import Testing
 struct OutsiderDataTests {
     @Test("Another cluster takes over no channel, and no backup forgets one that only it has")
     func otherCluster() throws {
-        let nodes = try NodeProcesses(["a", "b"], options: ["--election-timeout", "300ms"])
+        let nodes = try NodeProcesses(
+            ["a", "b"], options: ["--election-timeout", "300ms"] + NodeProcesses.manualCopies)
         defer { nodes.kill("x") }
         try nodes.mesh("init", "x")
         let path = nodes.path("x/settings")

@@ -16,7 +16,8 @@ struct ReplacedVotersTests {
 
     @Test("A node that returns emptied after all others were replaced reports its channels, and no separate log")
     func emptied() throws {
-        let nodes = try NodeProcesses(["a", "b", "c"], options: ["--election-timeout", "300ms"])
+        let nodes = try NodeProcesses(
+            ["a", "b", "c"], options: ["--election-timeout", "300ms"] + NodeProcesses.manualCopies)
         defer { for name in ["d", "e"] { nodes.kill(name) } }
         try #require(nodes.eventually { nodes.json("/status", of: "c")?["peers"]?.array?.count == 2 })
         try nodes.mesh("channel", "create", "c", "secret")
@@ -57,7 +58,8 @@ struct ReplacedVotersTests {
 
     @Test("A recovery names the channels and gossip writes that it leaves behind")
     func recovery() throws {
-        let nodes = try NodeProcesses(["a", "b", "c"], options: ["--election-timeout", "300ms"])
+        let nodes = try NodeProcesses(
+            ["a", "b", "c"], options: ["--election-timeout", "300ms"] + NodeProcesses.manualCopies)
         try #require(nodes.eventually { nodes.json("/status", of: "a")?["peers"]?.array?.count == 2 })
         for channel in ["shared", "behind"] {
             try nodes.mesh("channel", "join", "a", channel)

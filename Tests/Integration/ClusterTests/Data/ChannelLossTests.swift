@@ -7,7 +7,7 @@ import Testing
 @Suite("Replacing and removing real nodes loses no channel silently")
 struct ChannelLossTests {
     private func cluster() throws -> NodeProcesses {
-        let nodes = try NodeProcesses(["a", "b", "c"])
+        let nodes = try NodeProcesses(["a", "b", "c"], options: NodeProcesses.manualCopies)
         for name in nodes.names { try waitUntilReady(name, nodes) }
         return nodes
     }

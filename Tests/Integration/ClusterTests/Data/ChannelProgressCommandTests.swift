@@ -23,7 +23,7 @@ struct ChannelProgressCommandTests {
 
     @Test("After a sync, the peers know of a node's edits even if all are killed")
     func killed() throws {
-        let nodes = try NodeProcesses(["a", "b"])
+        let nodes = try NodeProcesses(["a", "b"], options: NodeProcesses.manualCopies)
         try waitForLinks(nodes.names, nodes)
         try run("channel append a notes s kept", nodes)
         try nodes.copy("a", to: "copy")

@@ -43,7 +43,7 @@ struct ChannelTests {
 
     @Test("A new node installs the snapshot of a restarted node, which lacks the overwritten values")
     func state() throws {
-        let nodes = try NodeProcesses(["a", "b"])
+        let nodes = try NodeProcesses(["a", "b"], options: NodeProcesses.manualCopies)
         for name in nodes.names { while nodes.leads(name) == nil { usleep(20_000) } }
         func health(of node: String, until isReady: (_ edits: Int, _ bytes: Int) -> Bool) throws -> Bool {
             var client = try ControlClient(folder: nodes.path(node))

@@ -8,7 +8,7 @@ struct CheckpointCommandTests {
 
     init() throws {
         let options = ["--channel-interval", "100ms", "--channel-presence", "200ms"]
-        nodes = try NodeProcesses(["a", "b"], starting: [], options: options)
+        nodes = try NodeProcesses(["a", "b"], starting: [], options: options + NodeProcesses.manualCopies)
     }
 
     @discardableResult

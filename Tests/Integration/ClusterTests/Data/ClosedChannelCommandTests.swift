@@ -96,7 +96,7 @@ struct ClosedChannelCommandTests {
 
         try run(nodes, "sync a")
         try run(nodes, "sync c")
-        #expect(try run(nodes, "backup c outside.backup").contains("omitted"))
+        #expect(try run(nodes, "backup c outside.backup", status: 1).contains("omitted"))
         #expect(try run(nodes, "channel list c").isEmpty)
         #expect(files(nodes, "a", with: "top-secret") != [])
         for path in ["c", "outside.backup"] {

@@ -8,7 +8,7 @@ struct WithdrawalTests {
     private let nodes: NodeProcesses
 
     init() throws {
-        nodes = try NodeProcesses(["a", "b", "c"])
+        nodes = try NodeProcesses(["a", "b", "c"], options: NodeProcesses.manualCopies)
         for name in nodes.names { while nodes.leads(name) == nil { usleep(20_000) } }
     }
 

@@ -41,6 +41,15 @@ def stop(folder: str, signal: int) -> bool:
     return False
 
 
+def send_signal(folder: str, signal: int) -> None:
+    if folder in nodes:
+        os.kill(nodes[folder], signal)
+
+
+def set_variable(name: str, value: str) -> None:
+    os.environ[name] = value
+
+
 def stop_all() -> None:
     for folder in list(nodes):
         stop(folder, SIGKILL)
@@ -107,8 +116,8 @@ def corrupt(folder: str, choice: int, tail: int) -> str:
 
 
 def serve() -> None:
-    functions = (start, stop, stop_all, run, start_and_run, run_and_kill, read, write, corrupt)
-    actions = {action.__name__: action for action in functions}
+    functions = (start, stop, send_signal, set_variable, stop_all, run, start_and_run, run_and_kill)
+    actions = {action.__name__: action for action in (*functions, read, write, corrupt)}
     server = socket.create_server(("0.0.0.0", PORT))
     while True:
         connection, _ = server.accept()

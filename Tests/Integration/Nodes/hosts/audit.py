@@ -1,18 +1,23 @@
 """Lets the cluster come to rest, and reads everything back. Also restores a backup, and reads that."""
 
 import random
+import re
 import time
 from functools import partial
 
 import membership
 from channels import Channels
-from clients import Clients, together
+from clients import Clients
 from cluster import PATIENCE, Cluster, Node, Stuck
+from reports import lacks_copies
+from threads import together
 from waiting import insist, leaderless, unhealthy, unready, unsettled, wait
-from wire import now, record, shell
+from wire import ask, now, position, record, shell
 
 # Seconds until a warning of too few copies begins or ends: a count may take 2 s to start, and is confirmed for 2 s.
 WARNING_DELAY = 4.5
+# A node counts its copies at least every 30 s.
+COUNT_DELAY = 30 + WARNING_DELAY
 
 
 def audit(cluster: Cluster, clients: Clients, rng: random.Random) -> None:
@@ -30,8 +35,10 @@ def audit(cluster: Cluster, clients: Clients, rng: random.Random) -> None:
         obstacle = wait(cluster, settle, PATIENCE)
     if not obstacle and any(isinstance(kind, Channels) for kind in clients.kinds):
         time.sleep(max(0, cluster.last_departure + WARNING_DELAY - now()))
+    if not obstacle and not cluster.was_careless:
+        count_copies(cluster, clients)
     # A repaired voter is ready a moment before it votes again.
-    lacks_voters = any(len(node.status.get("voters", [])) < 3 for node in cluster.members)
+    lacks_voters = len(cluster.members[0].status.get("voters", [])) < 3
     if not obstacle and not cluster.was_careless and (is_patient or lacks_voters or warnings(cluster)):
         wait(cluster, lambda: unhealthy(cluster) or restore_copies(cluster, clients), 70)
         wait(cluster, partial(warnings, cluster), WARNING_DELAY)
@@ -46,6 +53,28 @@ def audit(cluster: Cluster, clients: Clients, rng: random.Random) -> None:
     if not cluster.was_careless:
         read_without_one(cluster, clients, rng)
         list_without_some(cluster, clients, rng)
+
+
+def count_copies(cluster: Cluster, clients: Clients) -> None:
+    """Records how many nodes have each channel, once all have enough copies or a warning, or the time is up."""
+    pairs = [(kind.kind, channel) for kind in clients.kinds if isinstance(kind, Channels) for channel in kind.channels]
+    pairs = [(kind, channel) for kind, channel in pairs if channel.has_acknowledged_entry and not channel.is_deleted]
+    counts = {}
+
+    def shortfall() -> str:
+        listed = [(node, name) for node in cluster.members for name in node.call("GET", "/channels").json() or []]
+        problems = [problem for node in cluster.members for problem in node.status.get("problems", [])]
+        texts = [problem["text"] for problem in problems if problem["kind"] == "copies-missing"]
+        for kind, channel in pairs:
+            count = sum(name.split("/")[-1] == channel.name and node not in channel.removed for node, name in listed)
+            fields = {"holders": count, "members": len(cluster.members), "warnings": texts}
+            counts[channel.name] = {"kind": kind, "scope": channel.name, **fields}
+        return " ".join(name for name, count in counts.items() if lacks_copies(count))
+
+    if pairs and shortfall():
+        wait(cluster, lambda: unready(cluster) + shortfall(), COUNT_DELAY)
+    for count in counts.values():
+        record("copies", **count)
 
 
 def warnings(cluster: Cluster) -> str:
@@ -116,34 +145,38 @@ def repair(cluster: Cluster, rng: random.Random) -> None:
             break
 
 
-def back_up(cluster: Cluster, node: Node, name: str) -> bool:
-    """Returns whether there is a complete backup. If the first is not, it may try again in a healthy cluster."""
-    status, _ = cluster.command(node, "backup", node.name, name)
-    if status != 0 and cluster.is_calm(30) and not wait(cluster, lambda: unsettled(cluster), 10):
-        status, output = cluster.command(node, "backup", node.name, name)
-        if status != 0:
+def back_up(cluster: Cluster, node: Node, name: str) -> tuple[Node, str, bool] | None:
+    """Returns a confirmed backup, and whether it is complete. After a failure it may try again in a healthy cluster."""
+    for is_retry in (False, True):
+        since = position()
+        status, output = cluster.command(node, "backup", node.name, name, "--json")
+        if status == 0 or status == 1 and re.search(r'"confirmed": ?true', output):
+            note_backup(node, name, is_complete=status == 0, since=since, has_omissions=status == 1)
+            return node, name, status == 0
+        if is_retry:
             record("unconfirmed", text=output)
-    if status == 0:
-        note_backup(node, name)
-    return status == 0
+        elif not cluster.is_calm(30) or wait(cluster, lambda: unsettled(cluster), 10):
+            break
+    return None
 
 
-def note_backup(node: Node, name: str) -> None:
-    """Records a backup that must have every acknowledged write."""
+def note_backup(node: Node, name: str, **fields: int) -> None:
+    """Records a backup that must have every acknowledged write, or if it is not complete, all that its node reads."""
     names = node.call("GET", "/closed-channels").json() or []
     readable = [channel["shortName"] for channel in names if channel["role"] != "outsider"]
-    record("backup", name=name, node=node.name, closed=readable)
+    record("backup", name=name, node=node.name, closed=readable, **fields)
 
 
 def restore(cluster: Cluster, clients: Clients, backup: tuple[Node, str, bool], rng: random.Random) -> None:
     """Replaces the cluster by a new one on the host of the backup, with either consensus."""
-    source, name, is_confirmed = backup
+    source, name, is_complete = backup
     cluster.stop(cluster.members)
-    is_bft = rng.random() < 0.15
-    nodes = [cluster.new_node(source.host) for _ in range(4 if is_bft else rng.choice([1, 1, 3]))]
+    regrows = "regrowth" in cluster.plan["options"]
+    is_bft = rng.random() < 0.15 and not regrows
+    nodes = [cluster.new_node(source.host) for _ in range(4 if is_bft else 1 if regrows else rng.choice([1, 1, 3]))]
     options = ["--consensus", "bft"] if is_bft else []
     status, output = cluster.command(source, "restore", name, *(node.name for node in nodes), *options)
-    has_failed = status != (0 if is_confirmed else 1)
+    has_failed = status != (0 if is_complete else 1)
     record("restore", name=name, failure=output if has_failed else "")
     if has_failed:
         return
@@ -151,12 +184,26 @@ def restore(cluster: Cluster, clients: Clients, backup: tuple[Node, str, bool], 
     cluster.checkpoint_author, cluster.is_restored = "", True
     membership.configure(cluster, nodes, source.host)
     cluster.members = nodes
+    if regrows:
+        regrow(cluster, rng)
     insist(cluster, lambda: unsettled(cluster))
+    if not cluster.was_careless:
+        count_copies(cluster, clients)
     record("audit")
     clients.audit(rng)
     record("audited", obstacle="", nodes={node.name: summary(node) for node in nodes})
-    if len(nodes) > 1 and not is_bft and not cluster.was_careless:
+    if len(nodes) > 1 and not is_bft and not regrows and not cluster.was_careless:
         discard_restored(cluster, nodes[0], rng)
+
+
+def regrow(cluster: Cluster, rng: random.Random) -> None:
+    """Lets two nodes join a restored one. If they make no copies by themselves, a node must miss those of before."""
+    if cluster.plan["kinds"] == ["channel"] and rng.random() < 0.6:
+        for host in range(1, cluster.plan["hosts"] + 1):
+            ask(host, "set_variable", "MESH_CHANNEL_COPIES", "1")
+    insist(cluster, lambda: unhealthy(cluster))
+    for _ in range(2):
+        membership.join(cluster, rng)
 
 
 def discard_restored(cluster: Cluster, node: Node, rng: random.Random) -> None:

@@ -24,6 +24,7 @@ class Channel:
     # Of a closed channel: the nodes that are certainly members, and those that were certainly removed.
     members: list[Node] = field(default_factory=list)
     removed: list[Node] = field(default_factory=list)
+    has_acknowledged_entry: bool = False
     has_creator_left: bool = False
     is_deleted: bool = False
 
@@ -63,6 +64,7 @@ class Channels:
         channel.entries.append(value)
         response = node.call("POST", self.log(channel), encode(value), 6)
         is_acknowledged = record_write(self.kind, f"{channel.name}/{value}", value, node, response, scope=channel.name)
+        channel.has_acknowledged_entry |= is_acknowledged
         # Whoever asks for a checkpoint answers for the members that are out of reach.
         if node.key == self.cluster.checkpoint_author and rng.random() < 0.4 and self.reaches_all(node):
             node.call("POST", f"{channel.path}?checkpoint", timeout=3.5)
@@ -91,7 +93,8 @@ class Channels:
             self.channels.append(channel)
             if self.create_request(channel, node).status == 200:
                 channel.members.append(node)
-                for other in rng.sample(self.cluster.members, min(3, len(self.cluster.members))):
+                count = rng.randint(0, 2) if "small-groups" in self.cluster.plan["options"] else 3
+                for other in rng.sample(self.cluster.members, min(count, len(self.cluster.members))):
                     self.change_role(channel, other)
 
     def is_settled(self) -> bool:
@@ -170,7 +173,7 @@ class Channels:
             copies[node.name], error = self.entries(channel, node)
             if error:
                 record("note", text=f"{node.name} cannot read {channel.name}: {error}")
-        record("channel", kind=self.kind, scope=channel.name, copies=copies)
+        record("channel", kind=self.kind, scope=channel.name, copies=copies, holders=len(holders))
 
     def add_copies(self, complaint: str) -> bool:
         has_added = False

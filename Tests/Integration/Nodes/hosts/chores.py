@@ -20,6 +20,11 @@ def rest(operator: "Operator") -> None:
     insist(operator.cluster, lambda: unsettled(operator.cluster))
 
 
+def count_copies(operator: "Operator") -> None:
+    rest(operator)
+    audit.count_copies(operator.cluster, operator.clients)
+
+
 def replace_creator(operator: "Operator") -> None:
     """Replaces the creator of a closed channel, and gives the channel to the nodes that lack it."""
     cluster, kind = operator.cluster, operator.clients.kinds[0]
@@ -92,7 +97,7 @@ def back_up_alone(operator: "Operator") -> None:
     node = operator.rng.choice(cluster.members)
     cluster.start([node])
     if cluster.command(node, "backup", node.name, "alone.backup", "--timeout", "2s")[0] == 1:
-        audit.note_backup(node, "alone.backup")
+        audit.note_backup(node, "alone.backup", is_complete=False)
         operator.backup = node, "alone.backup", False
     cluster.revive()
     wait(cluster, lambda: unready(cluster))

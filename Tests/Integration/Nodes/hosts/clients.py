@@ -4,15 +4,15 @@ They read and write concurrently. Between such bursts, one at a time manages its
 """
 
 import random
-import threading
 import time
-from collections.abc import Callable
 from functools import partial
 
+from bulk import Bulk
 from channels import Channels
 from cluster import Cluster, Node
 from documents import Documents
 from registers import Registers
+from threads import together
 from vault import Vault
 from wire import now
 
@@ -20,29 +20,10 @@ Kind = Registers | Channels | Vault
 TYPES = {"channel": Channels, "closed": Channels, "document": Documents, "vault": Vault}
 
 
-def together(jobs: list[Callable[[], None]], threads: int = 8) -> None:
-    """Runs the jobs on so many threads, and passes on their first exception."""
-    pending, errors = iter(jobs), []
-
-    def work() -> None:
-        try:
-            for job in pending:
-                job()
-        except Exception as error:
-            errors.append(error)
-
-    workers = [threading.Thread(target=work) for _ in jobs[:threads]]
-    for worker in workers:
-        worker.start()
-    for worker in workers:
-        worker.join()
-    if errors:
-        raise errors[0]
-
-
 class Clients:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
+        self.bulk = Bulk(cluster)
         self.kinds: list[Kind] = [TYPES.get(kind, Registers)(kind, cluster) for kind in cluster.plan["kinds"]]
 
     def manage(self, rng: random.Random) -> None:
@@ -92,6 +73,7 @@ class Clients:
 
     def audit(self, rng: random.Random) -> None:
         together([job for kind in self.kinds for job in kind.audit(rng)], 16)
+        self.bulk.audit(rng)
 
     def add_copies(self, complaint: str) -> bool:
         """Gives each channel that a complaint names another member, and returns whether any got one."""

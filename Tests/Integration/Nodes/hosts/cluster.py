@@ -8,7 +8,7 @@ import time
 from dataclasses import dataclass, field
 from typing import Any
 
-from wire import Response, ask, ask_once, http, now, power_failures, record
+from wire import Response, ask, ask_once, http, now, pipeline, power_failures, record
 
 # Seconds without a fault. TCP's backoff after the longest fault takes about 15 s, and the DHT repairs within a minute.
 PATIENCE = 90
@@ -65,6 +65,9 @@ class Node:
             record("headers", request=f"{method} {path}", headers=headers, has_origin=self.has_origin)
         return response
 
+    def pipeline(self, requests: list[tuple[str, str, bytes]]) -> list[Response]:
+        return pipeline(self.host, 8000 + self.number, requests, timeout=6)
+
     def lend_key(self, reader: "Node") -> str:
         """Copies the key to another node's host, and returns its folder there."""
         ask(reader.host, "write", {f"key-of-{self.name}/key": self.key_file})
@@ -80,6 +83,8 @@ class Cluster:
         self.members: list[Node] = []
         # Nodes that are gone for good, but that the others may still count.
         self.unremoved: list[Node] = []
+        # Members that are switched off, and that the operator does not wait for.
+        self.absent: list[Node] = []
         self.created = 0
         self.most_voters = 0
         self.is_restored = False
@@ -91,6 +96,11 @@ class Cluster:
     @property
     def running(self) -> list[Node]:
         return [node for node in self.members if node.should_run]
+
+    @property
+    def admins(self) -> list[Node]:
+        """The running nodes that may admit and remove others, or else all that run."""
+        return [node for node in self.running if node.number <= self.plan["admins"]] or self.running
 
     @property
     def patience(self) -> float:

@@ -46,7 +46,8 @@ def found(cluster: Cluster) -> None:
     for node in nodes[: cluster.plan["old"]]:
         node.executable = "old-mesh"
     names = [node.name for node in nodes]
-    status, output = ask(1, "run", nodes[0].executable, ["init", *names, *creation_options(cluster)])
+    admins = ["--admins", ",".join(names[: cluster.plan["admins"]])] if cluster.plan["admins"] else []
+    status, output = ask(1, "run", nodes[0].executable, ["init", *names, *creation_options(cluster), *admins])
     if status != 0:
         raise RuntimeError(output)
     configure(cluster, nodes, 1)
@@ -54,29 +55,40 @@ def found(cluster: Cluster) -> None:
     insist(cluster, lambda: unhealthy(cluster))
 
 
-def join(cluster: Cluster, rng: random.Random) -> Node | None:
-    """Adds a node on a free host, if there is one."""
-    hosts = sorted(set(range(1, cluster.plan["hosts"] + 1)) - {node.host for node in cluster.members})
+def invite(cluster: Cluster, rng: random.Random, role: str = "") -> Node | None:
+    """Creates the folder of a new node on a free host, if there is one."""
+    hosts = sorted(set(range(1, cluster.plan["hosts"] + 1)) - {node.host for node in cluster.members + cluster.absent})
     if not hosts or not cluster.running:
         return None
-    node, sponsor = cluster.new_node(hosts[0]), rng.choice(cluster.running)
+    node, sponsor = cluster.new_node(hosts[0]), rng.choice(cluster.admins)
     is_bft = cluster.plan["bft"]
     words = ["voters", sponsor.name, "--invite"] if is_bft else ["token", sponsor.name]
     status, invitation = cluster.command(sponsor, *words)
     words = ["init" if is_bft else "join", node.name, *invitation.split(), "--host", f"10.0.0.{node.host}"]
-    if "learners" in cluster.plan["options"] and not is_bft and rng.random() < 0.7:
-        words += ["--role", "learner"]
+    if role or "learners" in cluster.plan["options"] and not is_bft and rng.random() < 0.7:
+        words += ["--role", role or "learner"]
     if status != 0 or cluster.command(node, *words)[0] != 0:
         return None
     configure(cluster, [node], node.host)
+    return node
+
+
+def join(cluster: Cluster, rng: random.Random, role: str = "") -> Node | None:
+    if not (node := invite(cluster, rng, role)):
+        return None
     cluster.start([node])
-    if is_bft:
+    if cluster.plan["bft"]:
         approve(cluster, node, should_vote=True)
     cluster.members.append(node)
     # The sponsor must run until it has admitted the node.
     wait(cluster, lambda: "" if cluster.observe(node) and node.status["healthy"] else "joining", 15)
     cluster.observe(node, fully=True)
     return node
+
+
+def lacks_vote(cluster: Cluster, node: Node | None) -> str:
+    has_vote = node and cluster.observe(node, fully=True) and node.id in node.status["voters"]
+    return "" if has_vote else "a new node does not vote"
 
 
 def settings(node: Node) -> str:
@@ -116,7 +128,7 @@ def remove(cluster: Cluster, node: Node, rng: random.Random, revokes: bool = Fal
     def refusal() -> str:
         if not cluster.running:
             cluster.revive()
-        other = rng.choice(cluster.running)
+        other = rng.choice(cluster.admins)
         by_key = revokes or not node.id
         words = ["keys", other.name, "--revoke", node.key] if by_key else ["remove", other.name, node.id]
         status, output = cluster.command(other, *words)

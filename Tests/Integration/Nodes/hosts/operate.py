@@ -9,11 +9,13 @@ from typing import Any
 
 import audit
 import chores
+import claims
 import membership
+import neglect
 from channels import OPEN
 from clients import Clients
 from cluster import Cluster, Node, Stuck
-from waiting import insist, leaderless, unhealthy, unlinked, unready, unsafe, unsettled, wait
+from waiting import PROBING, insist, leaderless, unhealthy, unlinked, unready, unsafe, unsettled, wait
 from wire import ask, journal, now, record, shell
 
 # The bytes at the end of a channel's log that hold about two signed batches.
@@ -24,26 +26,27 @@ class Operator:
     def __init__(self, plan: dict[str, Any]) -> None:
         self.cluster = Cluster(plan)
         self.clients = Clients(self.cluster)
-        self.rng = random.Random(plan["seed"])
+        self.rng = random.Random(plan["number"])
         self.is_careful = True
         self.is_rolling = False
-        # The node and the name of the last backup, and whether the command could confirm it.
+        # The node and the name of the last backup, and whether the command has called it complete.
         self.backup: tuple[Node, str, bool] | None = None
         self.picked: list[Node] = []
 
     def run(self) -> None:
         try:
             membership.found(self.cluster)
+            self.clients.bulk.join_channel()
             for index, step in enumerate(self.cluster.plan["steps"]):
                 record("step", index=index, do=step["do"], careful=step["careful"])
                 self.rng = random.Random(step["seed"])
                 self.is_careful, self.is_rolling = step["careful"], step["rolling"]
-                name = step["do"].replace("-", "_")
-                getattr(chores, name)(self) if hasattr(chores, name) else getattr(self, name + "_step")()
+                with self.clients.bulk.traffic(random.Random(step["seed"] + 1)):
+                    self.perform(step["do"].replace("-", "_"))
         except Stuck as reason:
             record("stuck", text=str(reason))
         try:
-            self.rng = random.Random(self.cluster.plan["seed"])
+            self.rng = random.Random(self.cluster.plan["number"])
             self.outlast_faults()
             audit.audit(self.cluster, self.clients, self.rng)
             if self.backup:
@@ -51,6 +54,12 @@ class Operator:
         except Stuck as reason:
             record("stuck", text=str(reason))
         record("done")
+
+    def perform(self, name: str) -> None:
+        for module in (chores, claims, neglect):
+            if hasattr(module, name):
+                return getattr(module, name)(self)
+        getattr(self, name + "_step")()
 
     def outlast_faults(self) -> None:
         """Keeps the clients busy until no fault is left."""
@@ -81,6 +90,7 @@ class Operator:
 
     def may_discard(self, node: Node, departs: bool) -> bool:
         """Waits as this operator does before it gives up a disk; a careful one may decide against it."""
+        self.clients.bulk.drain([node])
         if not self.is_careful:
             if self.is_rolling or self.rng.random() < 0.5:
                 wait(self.cluster, lambda: unready(self.cluster), 8)
@@ -250,8 +260,8 @@ class Operator:
         node.starts_with_next_command = True
         if self.rng.random() < 0.6:
             self.give_up(node, "leave")
-        elif audit.back_up(self.cluster, node, "hasty.backup"):
-            self.backup = node, "hasty.backup", True
+        else:
+            self.backup = audit.back_up(self.cluster, node, "hasty.backup") or self.backup
 
     def cut_checkpoint_step(self) -> None:
         """Rolls the author back when its peers may have heard of a checkpoint, but not fetched it."""
@@ -318,7 +328,7 @@ class Operator:
         self.outlast_faults()
         insist(self.cluster, lambda: unsettled(self.cluster))
         if node := membership.join(self.cluster, self.rng):
-            insist(self.cluster, lambda: unready(self.cluster))
+            insist(self.cluster, lambda: unready(self.cluster), PROBING)
             early = node.call("GET", "/status?recount").json()["copies"]["held"]
             insist(self.cluster, lambda: unsettled(self.cluster))
             time.sleep(3)
@@ -381,18 +391,20 @@ class Operator:
     def backup_step(self) -> None:
         if self.cluster.running:
             node, name = self.rng.choice(self.cluster.running), f"{self.rng.getrandbits(32)}.backup"
-            if audit.back_up(self.cluster, node, name):
-                self.backup = node, name, True
+            self.backup = audit.back_up(self.cluster, node, name) or self.backup
+
+    def take_snapshot(self, node: Node) -> None:
+        was_running = node.should_run
+        self.cluster.stop([node])
+        log, copy = f"{node.name}/log", f"{node.name}-snapshot"
+        shell(node.host, f"rm -rf {copy}; mkdir -p {log}; cp -a {log} {copy}")
+        node.has_snapshot, node.snapshot_time = True, now()
+        self.cluster.start([node] if was_running else [])
 
     def snapshot_step(self) -> None:
         members = self.cluster.members
         for node in members if self.is_rolling or self.rng.random() < 0.25 else [self.pick(members)]:
-            was_running = node.should_run
-            self.cluster.stop([node])
-            log, copy = f"{node.name}/log", f"{node.name}-snapshot"
-            shell(node.host, f"rm -rf {copy}; mkdir -p {log}; cp -a {log} {copy}")
-            node.has_snapshot, node.snapshot_time = True, now()
-            self.cluster.start([node] if was_running else [])
+            self.take_snapshot(node)
         wait(self.cluster, lambda: unready(self.cluster), 3)
         self.clients.write(self.rng, 4)
 

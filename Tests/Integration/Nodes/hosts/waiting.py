@@ -6,22 +6,29 @@ from collections.abc import Callable
 from cluster import Cluster, Node, Stuck
 from wire import now, record, shell
 
+# The first and the longest pause between two polls, in seconds. Asking all nodes costs about as much processor time
+# as a second of idling, so the operator is quick only where it acts on the first yes.
+Pauses = tuple[float, float]
+RELAXED = (0.5, 4)
+EAGER = (0.15, 4)
+PROBING = (0.15, 0.4)
 
-def wait(cluster: Cluster, obstacle: Callable[[], str], patience: float = 0) -> str:
+
+def wait(cluster: Cluster, obstacle: Callable[[], str], patience: float = 0, pauses: Pauses = EAGER) -> str:
     """Polls ever more rarely until there is no obstacle, and returns the last one if it outlasts the patience."""
     patience = patience or cluster.patience
-    deadline, pause = cluster.calm_from(patience) + patience, 0.15
+    deadline, pause = cluster.calm_from(patience) + patience, pauses[0]
     while True:
         # An attempt that a power failure has interrupted can outlast the patience, and proves nothing.
         is_last = now() >= deadline
         if not (reason := obstacle()) or is_last:
             return reason
         time.sleep(min(pause, max(0, deadline - now())))
-        pause = min(1.4 * pause, 4)
+        pause = min(1.4 * pause, pauses[1])
 
 
-def insist(cluster: Cluster, obstacle: Callable[[], str]) -> None:
-    if reason := wait(cluster, obstacle):
+def insist(cluster: Cluster, obstacle: Callable[[], str], pauses: Pauses = RELAXED) -> None:
+    if reason := wait(cluster, obstacle, pauses=pauses):
         raise Stuck(reason)
 
 
@@ -48,18 +55,34 @@ def leaderless(cluster: Cluster) -> str:
     return "" if any(node.status.get("leader") for node in cluster.members) else "no leader"
 
 
+def reached_by(cluster: Cluster, node: Node) -> list[str] | None:
+    """A status is costly, since the node audits its copies and measures its folder. One node's tells of the voters."""
+    if node is not cluster.running[0] and node.id and not cluster.plan["max_peers"] and node.executable == "mesh":
+        listing = node.call("GET", "/peers", timeout=3).json()
+        return listing and [peer["id"] for peer in listing["peers"] if peer["connection"] == "connected"]
+    if not cluster.observe(node, fully=True):
+        return None
+    alive = [member["id"] for member in node.status["members"] if member["status"] == "alive"]
+    return alive if cluster.plan["max_peers"] else node.status["peers"]
+
+
 def unlinked(cluster: Cluster) -> str:
-    if silent := [node.name for node in cluster.running if not cluster.observe(node, fully=True)]:
-        return f"{' '.join(silent)} does not answer"
-    for node in cluster.running:
-        alive = {member["id"] for member in node.status["members"] if member["status"] == "alive"}
-        reached = alive if cluster.plan["max_peers"] else node.status["peers"]
+    for node, reached in [(node, reached_by(cluster, node)) for node in cluster.running]:
+        if reached is None:
+            return f"{node.name} does not answer"
         if missing := [other.name for other in cluster.running if other is not node and other.id not in reached]:
             return f"{node.name} does not reach {' '.join(missing)}"
     return ""
 
 
-def unsynced(node: Node) -> str:
+def unsynced(cluster: Cluster, node: Node) -> str:
+    if "commands" not in cluster.plan["options"]:
+        return unsynced_over_http(node)
+    status, output = cluster.command(node, "sync", node.name)
+    return f"mesh sync {node.name} fails: {output}" if status != 0 else ""
+
+
+def unsynced_over_http(node: Node) -> str:
     response = node.call("POST", "/sync", timeout=40)
     result = response.json()
     if result and result["settled"] and not any(value for name, value in result.items() if name.endswith("Problems")):
@@ -74,7 +97,7 @@ def unhealthy(cluster: Cluster) -> str:
 
 
 def unsettled(cluster: Cluster) -> str:
-    reason = unhealthy(cluster) or next(filter(None, map(unsynced, cluster.members)), "")
+    reason = unhealthy(cluster) or next(filter(None, map(unsynced_over_http, cluster.members)), "")
     if not reason:
         record("settled")
     return reason
@@ -84,11 +107,7 @@ def unsafe(cluster: Cluster, node: Node, departs: bool) -> str:
     """The manual's conditions for discarding a node's disk, or the whole node."""
     if reason := unhealthy(cluster):
         return reason
-    if "commands" in cluster.plan["options"]:
-        status, output = cluster.command(node, "sync", node.name)
-        reason = f"mesh sync {node.name} fails: {output}" if status != 0 else ""
-    else:
-        reason = unsynced(node)
+    reason = unsynced(cluster, node)
     if reason or not cluster.observe(node, fully=True):
         return reason or f"{node.name} does not answer"
     # Earlier releases do not count copies.

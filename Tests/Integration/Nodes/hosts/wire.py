@@ -1,5 +1,6 @@
 """The operator's requests to nodes and agents, and the journal that it prints for the oracle."""
 
+import contextlib
 import json
 import marshal
 import socket
@@ -72,6 +73,27 @@ def http(host: int, port: int, method: str, path: str, body: bytes, timeout: flo
     if not separator or length and int(length[0]) != len(content):
         return Response(504, **start)
     return Response(int(head.split()[1]), content, head.lower(), **start)
+
+
+def pipeline(host: int, port: int, requests: list[tuple[str, str, bytes]], timeout: float) -> list[Response]:
+    """Sends all requests over one connection, and then reads their responses."""
+    start = {"since": position(), "began": round(now(), 3)}
+    responses = []
+    with socket.socket() as connection:
+        connection.settimeout(timeout)
+        if connection.connect_ex((f"10.0.0.{host}", port)):
+            return [Response(0, **start)] * len(requests)
+        head = "{} {} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {}\r\n\r\n"
+        parts = [head.format(method, path, len(body)).encode() + body for method, path, body in requests]
+        with contextlib.suppress(OSError), connection.makefile("rb", 1 << 18) as stream:
+            connection.sendall(b"".join(parts))
+            while len(responses) < len(requests):
+                fields = b" ".join(iter(lambda: stream.readline().strip(), b"")).lower()
+                length = fields.partition(b"content-length:")[2].split()
+                if not length or len(content := stream.read(int(length[0]))) < int(length[0]):
+                    break
+                responses.append(Response(int(fields.split()[1]), content, **start))
+    return responses + [Response(504, **start)] * (len(requests) - len(responses))
 
 
 def ask_once(host: int, action: str, *arguments: Any) -> Any:

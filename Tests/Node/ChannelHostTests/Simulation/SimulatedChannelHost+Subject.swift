@@ -1,4 +1,5 @@
 import MeshCore
+import MeshPortable
 import ScenarioLanguage
 import Scenarios
 import Simulator
@@ -35,7 +36,10 @@ extension SimulatedChannelHost: Subject {
     }
 
     static func facts(of machine: borrowing SimulatedChannelHost) -> [Fact] {
-        [Fact("recovered", machine.damageCount > 0)]
+        [
+            Fact("recovered", machine.damageCount > 0),
+            Fact("notes", machine.host?["notes"]?.machine.content(of: "s") != nil),
+        ]
     }
 
     /// Generates a scenario in which the nodes first suffer faults, and then one of them loses its disk or part of it.

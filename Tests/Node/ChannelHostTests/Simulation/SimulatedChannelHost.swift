@@ -42,10 +42,13 @@ struct SimulatedChannelHost: StateMachine {
     }
 
     /// What happens once when the fault of the same index in ``incidentNames`` begins.
-    private enum Incident: CaseIterable { case copy, wipe, rollBack, demotion, leave, checkpoint }
+    private enum Incident: CaseIterable { case copy, wipe, rollBack, demotion, leave, checkpoint, soleEdit, deletion }
 
     static var incidentNames: [StaticString] {
-        ["disk copied", "disk wiped", "disk rolled back", "demotes the last node", "leaves", "makes a checkpoint"]
+        [
+            "disk copied", "disk wiped", "disk rolled back", "demotes the last node", "leaves", "makes a checkpoint",
+            "edits its notes", "deletes the notes",
+        ]
     }
 
     static var openName: Bytes { "open" }
@@ -112,7 +115,7 @@ struct SimulatedChannelHost: StateMachine {
         // The timeout and the fanout are those of `Mesh.Configuration` and of a room.
         let plan = ChannelHostPlan(
             id: own.key.id, key: own.key, configured: ids, isStoring: true, operationTimeout: .seconds(10),
-            compactionDelay: Channel.Settings().compactionDelay, bridgeFanout: 15)
+            compactionDelay: Channel.Settings().compactionDelay, bridgeFanout: 15, copies: 3)
         let platform = SimulatedPlatform(own, checkpointAuthor: hasCheckpoints ? keys[0].key : nil, on: disk, at: now)
         let seed = random.bits(.simulatedHost, UInt64(now.elapsed.nanoseconds))
         host = Host(plan, on: platform, random: Random(seed: seed))
@@ -154,6 +157,8 @@ struct SimulatedChannelHost: StateMachine {
                 disk.apply(record)
                 outbox.persist(record)
                 start(at: now)
+            case .soleEdit: request(.fixed([Channel.EditRequest("s", .append("note"))]), in: "notes", .nobody)
+            case .deletion: requests.append((.perform("notes", .delete), .nobody))
             case .demotion: assign(.reader, to: nodes.count - 1)
             case .leave: requests.append((.perform(Self.openName, .leave), .nobody))
             case .checkpoint: request(.checkpoint, in: Self.openName, .nobody)
@@ -203,6 +208,7 @@ struct SimulatedChannelHost: StateMachine {
         for record in exchange(&running.platform.changes, with: []) { outbox.persist(record) }
         let effects = exchange(&running.platform.effects, with: [])
         let answers = exchange(&running.platform.answers, with: [])
+        running.checkInvariants()
         host = running
         for effect in effects { perform(effect, &outbox) }
         for (caller, isSuccess) in answers {

@@ -59,6 +59,19 @@ struct CheckpointClearanceTests {
         #expect(clearance(in: cluster, linked: [1, 2]).isComplete)
     }
 
+    @Test("Time replaces neither a member's answer after a loss, nor that of a linked node")
+    func silence() {
+        #expect(!clearance(in: lagging(), linked: [2], hours: 1_000) { $0.hasFoundLoss = true }.isComplete)
+        for isSilent in [false, true] {
+            let result = clearance(in: lagging(), linked: [], hours: 1_000) { links in
+                links.cluster = [NodeID(1), NodeID(9)]
+                links.update(linked: [NodeID(9)], changedAt: .zero, at: .zero)
+                links.unanswered = isSilent ? [NodeID(9)] : []
+            }
+            #expect(result.hasWitness == !isSilent)
+        }
+    }
+
     @Test("An absent member delays only the automatic checkpoints, until it times out")
     func absent() {
         let early = clearance(in: lagging(), linked: [2], hours: 23)

@@ -33,6 +33,9 @@ final class CopyCluster {
         var run: UInt64 = 0
         var problemCount: UInt64 = 0
         var isDeparting = false
+        var hasLostData = false
+        /// Until then it seems to run, but receives nothing.
+        var frozenUntil = Instant.zero
         var keeper: Job?
         var findings: Keeper.Findings?
         fileprivate var answers: [UInt64: PendingAnswer] = [:]
@@ -46,6 +49,8 @@ final class CopyCluster {
     /// What each node has told the others of its channels.
     var announced: [NodeID: [Item: UInt64]] = [:]
     var lossPercent = 0
+    /// How long a node takes to list its offer.
+    var listingTime = Interval.zero
     private(set) var summaries: [NodeID: Audit.Summary] = [:]
     private(set) var hasWarned = false
     private(set) var sentBytes = 0
@@ -83,11 +88,13 @@ final class CopyCluster {
     }
 
     func start(_ node: NodeID) {
-        self[node] = Node(disk: self[node].disk, run: random.bits() | 1)
-        self[node].keeper = launch(Keeper(hasCopies: true, at: now), on: node)
+        self[node] = Node(disk: self[node].disk, run: random.bits() | 1, hasLostData: self[node].hasLostData)
+        self[node].keeper = launch(Keeper(hasCopies: true, hasLostData: self[node].hasLostData, at: now), on: node)
     }
 
-    func crash(_ node: NodeID, emptying: Bool = false) { self[node] = Node(disk: emptying ? [:] : self[node].disk) }
+    func crash(_ node: NodeID, emptying: Bool = false) {
+        self[node] = Node(disk: emptying ? [:] : self[node].disk, hasLostData: emptying || self[node].hasLostData)
+    }
 
     func write(_ item: Item, version: UInt64, on nodes: [NodeID]) {
         for node in nodes { store(item, version, on: node) }
@@ -126,7 +133,9 @@ final class CopyCluster {
     }
 
     private func transmit(to node: NodeID, _ body: @escaping () -> Void) {
-        if random.number(below: 100) >= lossPercent { soon { [unowned self] in if self[node].run != 0 { body() } } }
+        if random.number(below: 100) >= lossPercent {
+            soon { [unowned self] in if self[node].run != 0, self[node].frozenUntil <= now { body() } }
+        }
     }
 
     // MARK: - Procedures
@@ -182,8 +191,8 @@ final class CopyCluster {
         switch action {
         case .inspect: done(.view(view(of: node)))
         case .inspectGossip:
-            let disk = self[node].disk
-            let situation = GossipHandOver.Situation(peers: view(of: node).running, isAlone: false) { key in
+            let (disk, peers) = (self[node].disk, view(of: node).running)
+            let situation = GossipHandOver.Situation(peers: peers, connected: peers, isAlone: false) { key in
                 disk[Item(kind: .gossip, id: key)].map(Self.gossipVersion)
             }
             done(.gossip(situation))
@@ -196,6 +205,11 @@ final class CopyCluster {
         case .ask(let peer, let query): ask(peer, query.parts[...], from: node, timeout: query.timeout, [], done)
         case .send(let kind, let holdings, to: let peer):
             send(kind == .gossip ? self.holdings(of: kind, in: self[node].disk) : holdings, of: kind, node, peer)
+            done(.done)
+        case .askForOffer(let peer, let timeout):
+            ask(peer, PeerQuery.offers.parts[...], from: node, timeout: timeout, [], done)
+        case .finishRefill:
+            self[node].hasLostData = false
             done(.done)
         case .fetch: done(.done)
         case .syncGossip: done(.failure(""))
@@ -328,8 +342,10 @@ final class CopyCluster {
             done([answer.item])
         case .offers where members.contains(asker):
             var offer = Offer(run: state.run)
-            for kind in DataKind.allCases { offer.add(holdings(of: kind, in: state.disk), of: kind, for: asker) }
-            done(offer.items)
+            for kind in DataKind.allCases {
+                offer.add(holdings(of: kind, in: state.disk), of: kind, for: asker, in: view(of: node))
+            }
+            schedule(at: now + listingTime) { [items = offer.items] in done(items) }
         case .losses(without: let subject):
             launch(Audit(of: subject, in: view(of: node), at: now), on: node) {
                 if let audit = $0 as? Audit { done([audit.result.losses(for: asker).item]) }

@@ -159,16 +159,16 @@ struct CopySimulationTests {
         #expect(departure?.outcome == .cleared(warnings: []) && cluster[node].disk[item] == 1)
     }
 
-    @Test("A new node is not ready while its peers do not know it yet, unless that lasts", arguments: [false, true])
-    func joining(staysUnknown: Bool) throws {
+    @Test("A new node is not ready while its peers do not know it yet")
+    func joining() throws {
         let cluster = try ready(seed: 1, size: 2)
         let (node, item) = (NodeID(3), Item(kind: .vault, id: "object"))
         cluster.write(item, version: 1, on: cluster.members)
         cluster.start(node)
-        #expect(!cluster.run(for: .seconds(2)) { cluster.keeper(of: node)?.isReady == true })
-        if !staysUnknown { cluster.members.append(node) }
+        #expect(!cluster.run(for: .seconds(40)) { cluster.keeper(of: node)?.isReady == true })
+        cluster.members.append(node)
         #expect(cluster.run(for: .seconds(10)) { cluster.keeper(of: node)?.isReady == true })
-        #expect(cluster[node].disk[item] == (staysUnknown ? nil : 1))
+        #expect(cluster[node].disk[item] == 1)
     }
 
     @Test("A loss is in doubt from the first audit that sees it until it is reported")

@@ -12,6 +12,12 @@ struct DurabilityTests {
         Holding(id: Bytes("\(number)"), version: "1", replicas: replicas, wantedCopies: wanted, isHeld: isHeld)
     }
 
+    private func offer(_ holdings: [Holding], of kind: DataKind, run: UInt64 = 1) -> [Bytes] {
+        var offer = Offer(run: run)
+        offer.add(holdings, of: kind, for: own, in: ClusterView(of: peers[0], members: [own], running: [own]))
+        return offer.items
+    }
+
     @Test("A count agrees with the disks of random clusters", arguments: 1...4)
     func count(shard: Int) {
         var seen = (safe: 0, short: 0, lost: 0)
@@ -89,12 +95,14 @@ struct DurabilityTests {
             var (disks, runs) = ([NodeID: Set<Bytes>](), [NodeID: UInt64]())
             var (disk, now, hasReported) = (Set<Bytes>(), Instant.zero, false)
             var refill = Refill(at: now)
+            let view = ClusterView(of: own, members: peers, running: peers)
+            #expect(refill.exchangeOffers(in: view, at: now).count == peers.count)
             for peer in peers {
                 let offered = items.filter { _ in random.number(below: 10) > 0 }
                 (disks[peer], runs[peer]) = (Set(offered.map(\.id)), 1)
-                #expect(refill.advance(members: peers, running: peers, at: now).isEmpty && !refill.isReady)
-                refill.add(offered, of: .vault, from: peer, run: 1, at: now)
-                refill.noteAsked(peer)
+                #expect(refill.advance(in: view, at: now).isEmpty && !refill.isReady)
+                refill.receive(offer(offered, of: .vault), from: peer)
+                #expect(refill.exchangeOffers(in: view, at: now).isEmpty)
             }
             let promised = disks.values.reduce(Set<Bytes>()) { $0.union($1) }
             let wipes = random.pick([0, 1, 3, 8])
@@ -114,7 +122,7 @@ struct DurabilityTests {
                     refill.note(Confirmation(run: runs[batch.peer] ?? 0, flags: flags), about: .vault)
                     break
                 }
-                if !refill.advance(members: peers, running: peers, at: now).isEmpty { hasReported = true }
+                if !refill.advance(in: view, at: now).isEmpty { hasReported = true }
             }
             #expect(refill.isFinished && refill.isReady, "seed \(seed)")
             #expect(hasReported == (disk != promised), "seed \(seed)")
@@ -123,23 +131,35 @@ struct DurabilityTests {
         #expect(min(outcomes.whole, outcomes.lost) > 10, "\(outcomes)")
     }
 
-    @Test("An item that never arrives delays readiness only for a while, and one that is withdrawn not at all")
+    /// Returns a refill whose only item has not arrived for a minute.
+    private func stuck(_ kind: DataKind, hasLostData: Bool = false, isAnswered: Bool = true) -> Refill {
+        let view = ClusterView(of: own, members: [peers[0]], running: [peers[0]])
+        var refill = Refill(hasLostData: hasLostData, at: .zero)
+        _ = refill.exchangeOffers(in: view, at: .zero)
+        refill.receive(offer([holding(1, on: [own])], of: kind), from: peers[0])
+        for now in (0..<60).map({ Instant.zero + .seconds($0) }) {
+            _ = refill.exchangeOffers(in: view, at: now)
+            if refill.check(kind, has: [false], at: now) == .request, isAnswered {
+                refill.note(Confirmation(run: 1, flags: [true]), about: kind)
+            }
+            #expect(refill.advance(in: view, at: now).isEmpty)
+        }
+        return refill
+    }
+
+    @Test("Only a node with an intact disk is ready without an item, and only if the peer keeps sending that")
     func stuckItem() {
-        var refill = Refill(at: .zero)
-        refill.add([holding(1, on: [own])], of: .dht, from: peers[0], run: 1, at: .zero)
-        refill.noteAsked(peers[0])
-        #expect(refill.check(.dht, has: [false], at: .zero) == .request)
-        var withdrawn = refill
+        #expect(stuck(.dht).isReady && !stuck(.dht).isFinished)
+        #expect(!stuck(.dht, isAnswered: false).isReady)
+        #expect(!stuck(.dht, hasLostData: true).isReady)
+        #expect(!stuck(.store).isReady)
+    }
 
-        #expect(refill.advance(members: peers, running: [peers[0]], at: .zero + .seconds(29)).isEmpty)
-        #expect(!refill.isReady)
-        #expect(refill.advance(members: peers, running: [peers[0]], at: .zero + .seconds(30)).isEmpty)
-        #expect(refill.isReady && !refill.isFinished && refill.kinds == [.dht])
-
-        withdrawn.review([], of: .dht, from: peers[0], run: 2)
-        #expect(withdrawn.kinds == [.dht], "a peer that has restarted may have lost it")
-        withdrawn.review([], of: .dht, from: peers[0], run: 1)
-        #expect(withdrawn.advance(members: peers, running: [peers[0]], at: .zero + .seconds(2)).isEmpty)
-        #expect(withdrawn.isFinished)
+    @Test("An item is withdrawn only by a peer that has not restarted", arguments: [UInt64(1), 2])
+    func withdrawnItem(run: UInt64) {
+        var refill = stuck(.dht)
+        refill.receive(offer([], of: .dht, run: run), from: peers[0])
+        _ = refill.exchangeOffers(in: ClusterView(of: own, members: peers, running: []), at: .zero + .seconds(60))
+        #expect(refill.kinds == (run == 1 ? [] : [.dht]))
     }
 }

@@ -7,6 +7,10 @@ struct GuardedGroup {
     struct Disk {
         var log: Raft.Stable = Raft.Stable()
         var history: [UInt8]?
+        /// Differs in a copy of the files, but not in a snapshot of the volume.
+        var inode: UInt64 = 1
+
+        var stamp: FolderStamp { FolderStamp(inode: inode, seconds: 0) }
     }
 
     struct Process {
@@ -53,7 +57,9 @@ struct GuardedGroup {
     mutating func start(_ node: Int, isFirst: Bool = false) throws {
         let id = Self.id(node)
         var history = IncarnationHistory(owner: id)
-        if let file = disks[node].history { history = try IncarnationHistory(file: file, owner: id, place: nil) }
+        if let file = disks[node].history {
+            history = try IncarnationHistory(file: file, owner: id, place: (disks[node].stamp, 0))
+        }
         history.addStart(number: random() | 1, isFirst: isFirst)
         var settings = AmnesiaGuard.Settings()
         (settings.marksNewNodes, settings.waitTime) = (true, .milliseconds(2_500))
@@ -97,7 +103,7 @@ struct GuardedGroup {
     }
 
     private mutating func save(_ node: Int) {
-        disks[node].history = processes[node]?.amnesiaGuard.exchange.history.file(stamp: nil)
+        disks[node].history = processes[node]?.amnesiaGuard.exchange.history.file(stamp: disks[node].stamp)
         processes[node]?.amnesiaGuard.exchange.history.hasChanged = false
     }
 
@@ -180,6 +186,10 @@ struct GuardedGroup {
     }
 
     // MARK: The operator
+
+    mutating func letVote(_ node: Int, without other: Int) {
+        processes[node]?.amnesiaGuard.stopWaiting(for: [Self.id(other)])
+    }
 
     /// Runs for up to 30 s until a condition holds.
     mutating func run(until isDone: (GuardedGroup) -> Bool) -> Bool {

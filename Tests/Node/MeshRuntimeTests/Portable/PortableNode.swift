@@ -65,6 +65,7 @@ final class PortableNode {
 
     /// Finishes the oldest commit and a random part of the operations, and starts the next ones.
     func advance() {
+        host.checkInvariants()
         if !commits.isEmpty {
             let commit = commits.removeFirst()
             disk += commit.records

@@ -19,14 +19,12 @@ enum BackupReport {
             "  channels: \(backup.channels.count), with \(Units.counted(entryCount(backup), "entry", "entries"))",
         ]
         let gaps = backup.gaps.map { "  \(Terminal.yellow("unconfirmed")): \($0)" }
-        let withheld: [String] = backup.withholdingNodes.map {
-            "\($0) has closed channels that \(backup.node) may not read; back them up through one of their members"
-        }
-        let omissions = (withheld + backup.omissions).map { "  \(Terminal.yellow("omitted")): \($0)" }
-        let complete =
-            "  complete: it has every \(omissions.isEmpty ? "" : "other ")write that was acknowledged before that time"
-        return (lines + recordLines(backup) + omissions + (backup.isComplete ? [complete] : gaps)).joined(
-            separator: "\n")
+        let omissions = backup.allOmissions.map { "  \(Terminal.yellow("omitted")): \($0.text) (id \($0.id))" }
+        let conclusion: String =
+            !backup.mayLackData
+            ? "  complete: it has every write that was acknowledged before that time"
+            : "  apart from that, it has every write that was acknowledged before that time"
+        return (lines + recordLines(backup) + omissions + (gaps.isEmpty ? [conclusion] : gaps)).joined(separator: "\n")
     }
 
     /// The content of the DHT and the vault, with the keys that the vault's objects need.
@@ -50,7 +48,7 @@ enum BackupReport {
             ["key": .text("\(access.key)"), "owned": .count(access.ownedCount), "granted": .count(access.grantedCount)]
         }
         return [
-            "file": .text(backup.path), "verdict": "intact", "complete": .flag(backup.isComplete),
+            "file": .text(backup.path), "verdict": "intact", "complete": .flag(!backup.mayLackData),
             "gaps": .texts(backup.gaps), "time": .text(time(backup)), "node": .text("\(backup.node)"),
             "bytes": .count(backup.byteCount), "log_index": .number(backup.logIndex.rawValue),
             "last_block": backup.lastBlock.map { ["epoch": .number($0.epoch), "view": .number($0.view)] } ?? .null,
@@ -60,6 +58,7 @@ enum BackupReport {
             "withholding_nodes": .texts(backup.withholdingNodes.map(\.description)),
             "omissions": .texts(backup.omissions), "dht_values": .count(backup.dhtValueCount),
             "vault_objects": .count(backup.vaultObjectCount), "vault_keys": .list(keys),
+            "confirmed": .flag(backup.gaps.isEmpty), "omission_ids": .texts(backup.allOmissions.map(\.id)),
         ]
     }
 

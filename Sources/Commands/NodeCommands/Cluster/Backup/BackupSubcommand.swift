@@ -15,6 +15,7 @@ enum BackupSubcommand {
             Option(name: "--offline", value: nil, summary: "read the folder of a stopped node instead"),
             Option(
                 name: "--timeout", value: "D", summary: "how long each step waits for other nodes (default: 10s)"),
+            AcceptedOmissions.option,
             Option(name: "--json", value: nil, summary: "print one JSON object per file"),
         ],
         details: """
@@ -25,13 +26,15 @@ enum BackupSubcommand {
             A replaced backup with data that the cluster may have lost since stays as FILE.kept-N.
             A backup with --offline is always unconfirmed.
             A closed channel is included only if this node may read it; the report lists what was omitted.
+            An omission makes the backup incomplete, and fails the command unless you accept it by its id.
             The vault's private objects stay encrypted, and the report lists the keys that decrypt them. Keep those.
             FILE appears atomically, only its owner can read it, and it contains no private key. FILE can be - for
             standard output, or for standard input with --verify. "mesh restore" creates a new cluster from it.
             """,
         exitStatuses: [
-            .success: "the backup was saved; --verify: every file is intact",
-            .failure: "the backup was saved, but may lack acknowledged writes; --verify: a file is damaged",
+            .success:
+                "the backup was saved, or every file is intact, and nothing is missing that you have not accepted",
+            .failure: "the backup was saved, but is unconfirmed or omits data; --verify: that, or a file is damaged",
             .usage: "invalid arguments, or no backup was saved; --verify: a file cannot be read",
             .interrupted: "interrupted by a signal; no backup was saved",
         ],
@@ -44,7 +47,8 @@ enum BackupSubcommand {
         run: { try await run($0) })
 
     private static func run(_ arguments: Arguments) async throws -> ExitStatus {
-        if arguments.has("--verify") { return try verify(arguments) }
+        let accepted = try AcceptedOmissions(arguments)
+        if arguments.has("--verify") { return try verify(arguments, accepted) }
         guard arguments.operands.count == 2 else {
             throw UsageError(
                 "\"mesh backup\" needs the folder of a node and a file", hint: "write \"mesh backup a monday.backup\"")
@@ -63,7 +67,7 @@ enum BackupSubcommand {
         if let kept = backup.keptPath, let reason = backup.keptReason {
             Terminal.error("mesh: warning: the previous backup is kept as \(kept), because \(reason)")
         }
-        guard !backup.isComplete else { return .success }
+        guard !backup.gaps.isEmpty else { return accepted.check(backup) }
         if arguments.has("--offline") {
             DiscardedDataWarning.print(for: try OfflineBackup(folder, arguments).source, in: folder)
         }
@@ -150,7 +154,7 @@ enum BackupSubcommand {
         }
     }
 
-    private static func verify(_ arguments: Arguments) throws -> ExitStatus {
+    private static func verify(_ arguments: Arguments, _ accepted: AcceptedOmissions) throws -> ExitStatus {
         guard !arguments.operands.isEmpty else { throw UsageError("\"mesh backup --verify\" needs a file") }
         if let other = ["--offline", "--timeout"].first(where: arguments.has) {
             throw UsageError("\(other) cannot be combined with --verify")
@@ -166,6 +170,9 @@ enum BackupSubcommand {
             case .success(let backup):
                 Terminal.print(
                     arguments.has("--json") ? "\(BackupReport.json(backup))" : BackupReport.text(backup, "intact"))
+                let hasGaps: Bool = backup.gaps.contains { $0 != OfflineBackup.gap }
+                if hasGaps { Terminal.error("mesh: \(path) may lack acknowledged writes") }
+                worst = ReplaySubcommand.worse(worst, hasGaps ? .failure : accepted.check(backup))
             case .failure(let error):
                 let isDamage = (error as? BackupError)?.isDamage == true
                 let verdict = isDamage ? "damaged" : "unreadable"

@@ -6,6 +6,10 @@ extension NodeSetting {
     /// The settings that apply to every channel of the node.
     static let channels: [NodeSetting] = [
         NodeSetting(
+            name: "channel-copies", value: "N",
+            summary: "the number of nodes that store an open channel, the same on all nodes (default: 3)",
+            apply: { $0.channelCopies = try OptionValueParser.count($1, of: "channel-copies") }),
+        NodeSetting(
             name: "channel-fanout", value: "N",
             summary: "the number of members to which an edit is pushed (default: 3)",
             apply: { $0.channels.fanout = try OptionValueParser.count($1, of: "channel-fanout") }),

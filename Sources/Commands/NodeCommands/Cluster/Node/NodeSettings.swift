@@ -22,6 +22,7 @@ struct NodeSettings: Sendable {
     var admins: [PublicKey] = []
     var failureDetection: FailureDetectionSettings = FailureDetectionSettings()
     var channels: Channel.Settings = Channel.Settings()
+    var channelCopies: Int?
     var checkpoints: [Mesh.CheckpointRule] = []
     /// Where to look for members whose address is unknown.
     var search = TCPTransport.Search()
@@ -305,6 +306,7 @@ extension NodeSettings {
         configuration.operationTimeout = requestTimeout
         configuration.dhtQuota = dhtQuota
         configuration.restoredChannels = folder.restoredChannels
+        if let channelCopies { configuration.channelCopies = channelCopies }
         configuration.recording = recording
         configuration.recordingByteLimit = recordingByteLimit
         configuration.storage.segmentBytes = segmentBytes ?? Self.segmentBytes(onDiskOf: folder.path)

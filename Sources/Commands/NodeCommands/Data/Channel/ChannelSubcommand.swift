@@ -37,6 +37,8 @@ enum ChannelSubcommand {
             Action(word: $0, operands: "CHANNEL", counts: 1...1, run: manage)
         }
 
+    private static let readingActions: [String] = ["read", "watch", "entry", "compare", "list", "status", "members"]
+
     static let definition = Subcommand(
         name: "channel",
         group: .data,
@@ -103,8 +105,9 @@ enum ChannelSubcommand {
             """,
         exitStatuses: [
             .success: "the operation succeeded",
-            .failure: "too few nodes stored the edit in time, but it is applied; there is no such entry or value; "
-                + "status: a channel has a problem; leave: no other member has everything; "
+            .failure: "too few nodes stored the edit in time, but it is applied; "
+                + "there is no such channel, entry or value; status: a channel has a problem; "
+                + "leave: no other member has everything; "
                 + "leave, delete: the node is not a member; remove: a key is not a member's",
             .usage: "invalid arguments, the node is not running, its role forbids the request, or the request failed",
         ],
@@ -131,6 +134,12 @@ enum ChannelSubcommand {
         if request.needsCheckedParameters { try client.requireCheckedParameters() }
         try request.resolveChannel(&client)
         do {
+            if readingActions.contains(action.word), isUnknown(request, &client) {
+                let text: String = ChannelRefusalText.unknownChannel(request.names[0])
+                // A watch may precede the first edit, and nodes can be present in a channel without edits.
+                guard ["watch", "members"].contains(action.word) else { return failure(text) }
+                Terminal.error("mesh: warning: \(text)")
+            }
             if action.word == "watch" { warnIfIncomplete(request, &client) }
             let status = try action.run(request, &client)
             if ["read", "list", "entry"].contains(action.word) { warnIfIncomplete(request, &client) }
@@ -139,6 +148,18 @@ enum ChannelSubcommand {
         } catch let error as CRDTPath.ParseError {
             throw UsageError("\(error)", hint: "\"mesh channel --help\" lists the types and their operations.")
         }
+    }
+
+    /// Whether no node is known to have the channel, even after the peers were asked.
+    private static func isUnknown(_ request: ChannelRequest, _ client: inout ControlClient) -> Bool {
+        func isAbsent() -> Bool {
+            (try? JSON(parsing: client.expect("GET", request.channel + "?health")))?["exists"]?.bool == false
+        }
+        guard let name = request.names.first, ClosedChannelName(qualified: name) == nil, isAbsent() else {
+            return false
+        }
+        // Unlike the health, a read waits for the peers.
+        return (try? client.expect("GET", request.channel + "?members")) != nil && isAbsent()
     }
 
     /// Warns if the node lacks data that a peer has of the channel, and returns whether it is unable to take that.
@@ -206,6 +227,9 @@ enum ChannelSubcommand {
         }
         if (json["left"] ?? json["deleted"])?.bool == false {
             return failure("this node is not a member of the channel \"\(request.names[0])\", so nothing was removed")
+        }
+        if let holders = json["remaining"]?.strings, !holders.isEmpty {
+            Terminal.error("mesh: note: copies remain on \(holders.joined(separator: ", "))")
         }
         if json["member"]?.bool == false {
             Terminal.error("mesh: warning: this node is not a member of the channel \"\(request.names[0])\"")

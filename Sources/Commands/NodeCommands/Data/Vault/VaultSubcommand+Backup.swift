@@ -83,70 +83,14 @@ extension VaultSubcommand {
         let path = request.name
         let oldKey = try request.otherKey
         let backup = try load(path, owner: oldKey?.publicKey ?? NodeFolder(request.arguments.operands[1]).publicKey())
-        var (keptCount, damagedCount) = (0, 0)
-        for index in 0..<backup.count {
-            let response: ControlClient.Response
-            if let oldKey {
-                guard let sent = try restore(index, of: backup, with: oldKey, request, &client) else {
-                    damagedCount += 1
-                    continue
-                }
-                response = sent
-            } else {
-                let target = "/vault" + request.query(["restore"])
-                response = try client.request(largeBody: backup.part(index), "POST", target)
-            }
-            guard response.status != 403 else {
-                throw UsageError(ControlClient.reason(response), hint: "name a folder that has that key with --key")
-            }
-            // One damaged object, or one that is now frozen or in another space, does not stop the others.
-            guard response.status != 409 else {
-                Terminal.error("mesh: object \(index + 1) of \(backup.count): \(ControlClient.reason(response))")
-                damagedCount += 1
-                continue
-            }
-            for object in try JSON(parsing: request.checked(response))["objects"]?.array ?? [] {
-                let name = ChannelSubcommand.line(object["name"])
-                let result = ChannelSubcommand.line(object["result"])
-                Terminal.print(request.isJSON ? "\(object)" : "\(name)\t\(result)")
-                if result == "kept" { keptCount += 1 }
-                if result == "restored", name.hasPrefix("document/") {
-                    Terminal.error(
-                        "mesh: note: \(name) has only the keys of a document; its entries are in no vault backup"
-                            + (oldKey == nil ? ", but on its members" : ", and cannot move to another owner"))
-                }
-                for grant in object["missingGrants"]?.array ?? [] where result == "restored" {
-                    Terminal.error(
-                        "mesh: note: \(name) had the \(ChannelSubcommand.line(grant["role"])) "
-                            + "\(ChannelSubcommand.line(grant["key"])); grant it again unless it was revoked")
-                }
-            }
-        }
+        var restore = VaultRestore(backup, oldKey: oldKey, request)
+        try restore.run()
+        let damagedCount: Int = restore.failedCount
         guard damagedCount == 0 else {
             throw UsageError("\(damagedCount) of \(backup.count) objects were not restored")
         }
-        guard keptCount > 0 else { return .success }
+        guard restore.keptCount > 0 else { return .success }
         Terminal.error("mesh: the objects marked \"kept\" have other values by now; --overwrite replaces them")
         return .failure
-    }
-
-    /// Decrypts an object with its former owner's key, and stores it as the node's own; `nil` if it is damaged.
-    private static func restore(
-        _ index: Int, of backup: VaultBackup, with key: Identity, _ request: VaultRequest, _ client: inout ControlClient
-    ) throws -> ControlClient.Response? {
-        let (value, info): (Bytes, VaultStore.Info)
-        do { (value, info) = try backup.open(index, with: key) } catch {
-            guard error.reason == .corrupt else { throw UsageError(error.description) }
-            Terminal.error("mesh: object \(index + 1) of \(backup.count): \(error)")
-            return nil
-        }
-        for grant in info.grants {
-            Terminal.error(
-                "mesh: note: \(info.name) had the \(grant.role.rawValue) \(grant.key); "
-                    + "grant it again unless it was revoked"
-            )
-        }
-        let query = request.query(["restore", "space=\(info.space.rawValue)"])
-        return try client.request("PUT", ControlClient.path("vault", info.name) + query, value.storage)
     }
 }

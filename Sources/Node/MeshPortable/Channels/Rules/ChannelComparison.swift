@@ -46,7 +46,7 @@ package struct ChannelComparison: Sendable {
     package var audience: SortedSet<NodeID>?
     /// The peers that must confirm a handover.
     package var successors: [NodeID] = []
-    /// The other nodes that have reported a copy, for whose answers a handover waits.
+    /// The other nodes that have reported a copy, for whose answers a sync or a handover waits.
     package var holders: [NodeID] = []
     /// The peers of which one must confirm a handover without successors; `nil` means all.
     package var keepers: SortedSet<NodeID>?
@@ -180,6 +180,7 @@ package struct ChannelComparison: Sendable {
             case .lacksBatches, .hasBatches: return !known.isMatched
             case .unavailable: return isNamed || (needsAnyPeer && online.contains(peer))
             case nil, .question, .conflict:
+                if holders.contains(peer) { return true }
                 // A peer that ignores probes confirms a match only by chance, so one such match is enough.
                 if peers.answersProbes[peer] == false { return online.contains(peer) && (isNamed || needsAnyPeer) }
                 return isNamed || online.contains(peer) || now - known.firstQuestionTime < ChannelLinks.gracePeriod

@@ -2,20 +2,24 @@ package import MeshCore
 
 /// How many copies a channel should have, as one of its members remembers it.
 ///
-/// Nobody configures that number. It is the most nodes of the cluster that have stored the channel at once, less those
+/// It is the most nodes of the cluster that have stored the channel at once, less those
 /// that have since given it up on purpose. A node that has gone from the cluster therefore leaves a vacancy.
 package struct ChannelCopyTarget: Equatable, Sendable {
     package typealias Table = SortedMap<Bytes, ChannelCopyTarget>
 
     /// The number of copies that survives one failure during the replacement of a node.
-    private static var limit: Int { 3 }
+    package static var limit: Int { 3 }
+    package static var fileName: String { "channel-copies" }
     private static var layout: ChecksummedContent { ChecksummedContent(magic: "meshcop", version: 1) }
 
-    private var count: Int = 1
+    package private(set) var count: Int = 1
     /// The nodes of the cluster that stored the channel at the last update.
     private var holders: SortedSet<NodeID> = []
 
     package init() {}
+
+    /// Creates the target of a restored channel, whose former holders are all gone.
+    package init(restoring count: Int) { self.count = min(count, Self.limit) }
 
     /// Whether the value is worth storing, because the channel wants more than this node's copy.
     package var isShared: Bool { count > 1 }

@@ -26,6 +26,8 @@ package struct ChannelLinks: Sendable {
     package var hasFoundLoss: Bool = false
     /// The nodes that have shown since this one started that they run, with a link or through others.
     package var contacted: SortedSet<NodeID> = []
+    /// The peers that were linked and have sent no probe yet, which would follow their records of this node.
+    package var unanswered: SortedSet<NodeID> = []
 
     package init(of id: NodeID, configured: [NodeID], startTime: Instant) {
         (self.id, self.configured, linkTime) = (id, configured, startTime)
@@ -56,9 +58,9 @@ package struct ChannelLinks: Sendable {
         now - linkTime >= (isLinkedToAll ? Self.greetingTime : Self.gracePeriod)
     }
 
-    /// The peers that have had the time to return this node's records since it started.
+    /// The peers that have returned this node's records since it started.
     func heard(at now: Instant) -> [NodeID] {
-        firstLinkTimes.filter { now - $0.value >= Self.greetingTime }.map { $0.key }
+        firstLinkTimes.filter { now - $0.value >= Self.greetingTime && !unanswered.contains($0.key) }.map { $0.key }
     }
 
     /// The known nodes whose full keys a roster lists as readers or writers.

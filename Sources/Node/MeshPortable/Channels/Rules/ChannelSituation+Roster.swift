@@ -31,9 +31,10 @@ extension ChannelSituation {
         guard phase == .recovering else { return false }
         let (others, members) = (links.others, readers ?? [])
         let linked = others.filter { links.linked.contains($0) }
-        guard others.isEmpty || 2 * linked.count > others.count, links.hasHeardFromPeers(at: now) else { return false }
+        let heardCount: Int = linked.count { !links.unanswered.contains($0) }
+        guard others.isEmpty || 2 * heardCount > others.count, links.hasHeardFromPeers(at: now) else { return false }
         return linked.filter { members.contains($0) }.allSatisfy {
-            answers[$0]?.heads != nil || answers[$0]?.answer == .absent || links.answersProbes[$0] == false
+            answers[$0]?.heads != nil || answers[$0]?.answer == .absent
         }
     }
 }

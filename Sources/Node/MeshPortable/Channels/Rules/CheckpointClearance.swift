@@ -67,7 +67,8 @@ package struct CheckpointClearance: Sendable {
         let relayTime: Interval = uncompared.isEmpty ? .zero : machine.settings.interval * Self.relayRounds
         let start = startTime ?? now
         startTime = start
-        let hasTimedOut = now - start >= machine.settings.memberTimeout
+        // After a loss, an absent node may well have the later checkpoint.
+        let hasTimedOut = !hasFoundLoss && now - start >= machine.settings.memberTimeout
         let hasHeardAll = allPresentSince.map { now - $0 >= relayTime } ?? false
         if hasWitness, hasHeardAll || hasTimedOut { isComplete = true }
     }

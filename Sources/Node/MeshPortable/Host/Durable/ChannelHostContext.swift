@@ -14,14 +14,17 @@ package struct ChannelHostPlan: Sendable {
     let compactionDelay: Interval
     /// The number of peers to which a push is passed on between guests and members.
     let bridgeFanout: Int
+    /// The number of members up to which the node joins an open channel by itself.
+    let copies: Int
 
     package init(
         id: NodeID, key: PublicKey?, configured: [NodeID], isStoring: Bool, operationTimeout: Interval,
-        compactionDelay: Interval, bridgeFanout: Int
+        compactionDelay: Interval, bridgeFanout: Int, copies: Int
     ) {
         (self.id, self.key, self.configured, self.isStoring) = (id, key, configured, isStoring)
         (self.operationTimeout, self.compactionDelay) = (operationTimeout, compactionDelay)
         self.bridgeFanout = bridgeFanout
+        self.copies = copies
     }
 }
 

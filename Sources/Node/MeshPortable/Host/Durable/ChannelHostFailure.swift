@@ -28,6 +28,10 @@ package enum ChannelRefusalText {
             + "then run \"mesh channel delete\" and \"mesh channel join\""
     }
 
+    package static func unknownChannel(_ name: Bytes) -> String {
+        "no node is known to have a channel \"\(name)\"; check the name, and that its members are connected"
+    }
+
     package static func conflictingCheckpoint(of channel: Bytes) -> String {
         "channel \(channel) does not sync, because a peer's checkpoint lacks part of this node's; " + conflictRemedy
     }

@@ -37,6 +37,9 @@ package struct ChannelPeers: Sendable {
     /// Whether the marks of progress must be saved and sent before the outgoing envelopes.
     var needsProgressPublished: Bool = false
     var outgoing: [ChannelEnvelope] = []
+    /// The peers that have sent a probe since the node started.
+    private var rollCall: RollCall = RollCall()
+    private var nextCallTime: Instant = .zero
 
     init(_ links: ChannelLinks) { self.links = links }
 
@@ -57,11 +60,27 @@ package struct ChannelPeers: Sendable {
             links.identities = (keys + [key]).sorted { $0.id < $1.id }.map { Channel.Identity($0) }
         }
         if let linked = news.linked { links.update(linked: linked.peers, changedAt: linked.time, at: now) }
+        for peer in rollCall.silent(among: linked) { links.unanswered.insert(peer) }
         let revoked = news.revoked ?? revoked
         links.revoked = revoked
         links.cluster = SortedSet((news.cluster ?? links.cluster).filter { $0 == id || !revoked.contains($0) })
         isPaused = news.isPaused ?? isPaused
         return true
+    }
+
+    mutating func noteProbe(from peer: NodeID) {
+        links.answersProbes[peer] = true
+        links.unanswered.remove(peer)
+        rollCall.record(true, from: peer)
+    }
+
+    /// Asks the silent peers about a channel without a name, which reveals nothing to the outsiders of a closed one.
+    mutating func callSilentPeers(at now: Instant) {
+        guard nextCallTime <= now else { return }
+        for peer in rollCall.silent(among: linked) {
+            outgoing.append(ChannelProbe(channel: Bytes(), ticket: 0, kind: .question).envelope(to: peer))
+            nextCallTime = now + Self.gracePeriod / 2
+        }
     }
 
     mutating func send(_ answer: ChannelProbe, for question: ChannelProbe, to peer: NodeID) {

@@ -133,6 +133,7 @@ extension DurableChannel {
     mutating func advanceClearance(at now: ClockReading) {
         defer { running.isCleared = isCleared }
         guard !isCleared, phase == .stored || phase == .empty, isCheckpointAuthor || isCreator else { return }
+        if isSyncing { peers.callSilentPeers(at: now.elapsed) }
         clearance.review(situation, observations, at: now.elapsed)
         if isCleared || clearance.awaited.isEmpty || !isSyncing {
             comparisons.removeAll { $0.goal == .observe }

@@ -54,6 +54,12 @@ extension DurableChannel {
         }
     }
 
+    /// Whether any node is known to be a member, which reading a name does not make one.
+    package var exists: Bool {
+        hasFiles || closed != nil || syncProblem != nil
+            || memberships.records.all(of: name).contains { $0.value.state != .left }
+    }
+
     /// Why a read may lack edits that other nodes are known to have, and what to do about it.
     ///
     /// The edits of a linked node are on their way, unless a first attempt to fetch them has failed.
@@ -110,10 +116,12 @@ extension DurableChannel {
         advanceRecovery(at: now)
         advanceClearance(at: now)
         guard !comparisons.isEmpty else { return }
+        noteCurrentReleases()
         let audience = closed == nil ? nil : situation.probedPeers
         for index in comparisons.indices {
             var state = comparisons[index].state
             state.audience = audience
+            if case .sync = state.goal { state.holders = situation.replicas.filter { $0 != machine.id } }
             if isSyncing { advance(&state, at: now) }
             comparisons[index].state = state
         }
@@ -132,6 +140,14 @@ extension DurableChannel {
             }
             if isReached, extendBySeal(index, at: now) { continue }
             finish(comparisons.remove(at: index), .success(isReached))
+        }
+    }
+
+    /// Keeps a slow peer from passing for a release without probes, which has neither records nor counts of copies.
+    private mutating func noteCurrentReleases() {
+        for peer in peers.linked where peers.links.answersProbes[peer] != true {
+            guard memberships.records.latest.contains(peer) || peers.links.contacted.contains(peer) else { continue }
+            peers.links.answersProbes[peer] = true
         }
     }
 

@@ -36,6 +36,7 @@ extension DurableChannel {
     /// Ends a recovery once the replica is complete, and a return once an edit cannot reuse earlier numbers.
     mutating func advanceRecovery(at now: ClockReading) {
         guard isRefetching else { return }
+        if closed != nil, isSyncing { peers.callSilentPeers(at: now.elapsed) }
         let isComplete =
             phase == .rejoining ? situation.hasRejoined(given: observations) : hasRecovered(at: now.elapsed)
         guard isComplete, confirmRoster(at: now.elapsed) else {

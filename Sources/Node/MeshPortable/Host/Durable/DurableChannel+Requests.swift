@@ -102,6 +102,17 @@ extension DurableChannel {
         }
     }
 
+    /// Joins without a request and starts to fetch, and returns whether that has succeeded.
+    mutating func joinAsCopy(at now: ClockReading) -> Bool {
+        guard phase == nil, isSyncing else { return false }
+        do throws(Failure) { try join() } catch {
+            report(.failed, "this node cannot keep a copy of channel \(name), which is retried: \(error)")
+            return false
+        }
+        compare(.sync(nil), within: ChannelPeers.gracePeriod, at: now)
+        return true
+    }
+
     private mutating func join() throws(Failure) {
         if let failure { throw .storage(failure.error) }
         do throws(FileFailure) { try storage.save(ChannelMembership(phase: .empty)) } catch { throw .storage(error) }

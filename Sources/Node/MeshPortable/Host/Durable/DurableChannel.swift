@@ -78,6 +78,21 @@ package struct DurableChannel<Platform: ChannelPlatform> {
     /// The time of this channel's valid entry in the host's queue of deadlines.
     var scheduledTime: Instant?
 
+    /// Traps unless the fields agree with each other between two steps of the host.
+    func checkInvariants() {
+        invariant(!isRemoved && phase != .left, "the host drops a channel that the node has left")
+        invariant(isLoaded || failure != nil, "a channel runs, or says why it does not")
+        invariant(entry.effects.isEmpty && entry.operations.isEmpty, "the entry's effects have been taken")
+        invariant(!isLeaving || comparisons.contains { $0.goal == .handOver }, "a node leaves only by a hand-over")
+        guard failure == nil else {
+            return invariant(heldRequests.isEmpty && running.isIdle, "no read or edit waits for a failed channel")
+        }
+        invariant(storage.pending.isEmpty, "every record is durable, unless the channel has failed")
+        invariant(machine.batchCount == 0 || phase != nil, "a node with batches has recorded its membership")
+        guard let record = memberships.record(of: name), record.state == .stored, phase == .stored else { return }
+        invariant(record.progress.isReached(by: machine), "a healthy replica has all that the node has announced")
+    }
+
     init(_ name: Bytes, in context: inout Context, at now: ClockReading) {
         let entry = Self.makeEntry(name, in: &context)
         self.entry = entry

@@ -21,7 +21,9 @@ extension DurableChannelHost {
     }
 
     mutating func noteNewStates() {
-        if platform.changeMemberships({ exchange(&$0.hasNewStates, with: false) }) { copies.needsReview = true }
+        guard platform.changeMemberships({ exchange(&$0.hasNewStates, with: false) }) else { return }
+        copies.needsReview = true
+        vacancies.reviewTime = .zero
     }
 
     /// Updates and saves the number of copies that each channel wants.
@@ -54,13 +56,15 @@ extension DurableChannelHost {
         noteNewStates()
         if copies.needsReview { reviewCopyTargets() }
         let (cluster, targets) = (peers.links.cluster, copies.targets)
+        // A single copy is a problem even if the channel has never had another.
+        let least: Int = min(2, context.plan.copies, cluster.count)
         return try listed { (channel: Hosted) -> Holding? in
             guard channel.hasCopy else { return nil }
             let mark = ProgressMark(of: channel.machine, without: channel.running.unsharedSeal)
             return Holding(
                 id: channel.name, version: channel.isSyncing ? mark.encoded : Bytes(),
                 replicas: channel.situation.replicas,
-                wantedCopies: targets[channel.name]?.wantedCopies(in: cluster) ?? 1)
+                wantedCopies: max(least, targets[channel.name]?.wantedCopies(in: cluster) ?? 1))
         }
     }
 

@@ -44,7 +44,9 @@ extension DurableChannelHost {
         case .confirm(let holdings, of: let asker): return .flags(confirm(holdings, of: asker, at: now))
         case .reconcile(let names, with: let peer): reconcile(names, with: peer, at: now)
         case .list: return .names(try listed { $0.name })
-        case .readWarning(let name): return .warning(visit(name) { $0.readWarning }.flatMap { $0 })
+        case .readWarning(let name):
+            return .warning(
+                visit(name) { $0.exists ? $0.readWarning : ChannelRefusalText.unknownChannel(name) }.flatMap { $0 })
         case .healthOfAll:
             try checkFiles(at: now)
             return .channels(try listed { $0.name }.compactMap { self[$0] })
@@ -97,7 +99,7 @@ extension DurableChannelHost {
     /// Returns an error if this node lacks the open channel of a name, but has or has left a closed one.
     ///
     /// This only catches a mistake. Which channel a name means never depends on what the node knows.
-    private func omittedCreator(of name: Bytes) -> Failure? {
+    func omittedCreator(of name: Bytes) -> Failure? {
         guard name.count <= Channel.Address.nameLimit, !hasFiles(name) else { return nil }
         let joined = names.filter { $0.count > Channel.Address.nameLimit }.compactMap { other in
             read(other) { $0.hasFiles ? $0.closed : nil }

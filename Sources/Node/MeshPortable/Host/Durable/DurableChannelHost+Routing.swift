@@ -18,7 +18,14 @@ extension DurableChannelHost: ChannelRouting {
 
     /// A guest reaches the other members of an open channel only through this node.
     func joins(_ name: Bytes, for peer: NodeID) -> Bool {
-        isGuest(peer) && name.count <= Channel.Address.nameLimit && names.count < Self.guestChannelLimit
+        guard isGuest(peer), name.count <= Channel.Address.nameLimit else { return false }
+        return names.count < Self.guestChannelLimit || names.count { !isEditedByPeer($0) } < Self.guestChannelLimit
+    }
+
+    /// Whether another node of the cluster has edited a channel, whose copy must not take the place of a guest's.
+    private func isEditedByPeer(_ name: Bytes) -> Bool {
+        let authors: [NodeID] = read(name) { channel in channel.machine.latestOperations.map { $0.author } } ?? []
+        return authors.contains { $0 != id && peers.links.cluster.contains($0) }
     }
 
     mutating func open(_ name: Bytes, isInvited: Bool, at now: ClockReading) {
@@ -54,7 +61,7 @@ extension DurableChannelHost: ChannelRouting {
                 "ignored a message from \(peer): it is malformed, or of a protocol that this node lacks")
         }
         let isClosed = packet.channel.count > Channel.Address.nameLimit
-        if case .probe = packet { peers.links.answersProbes[peer] = true }
+        if case .probe = packet { peers.noteProbe(from: peer) }
         // A node could not leave a guest's closed channel, because it takes no guest's word that the data is kept.
         if case .message(let name, _) = packet, isClosed, !isOpen(name), isGuest(peer) { return }
         route(packet, from: peer, at: now)

@@ -38,7 +38,28 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
     private var usageTime: Instant?
     var publication: Publication = Publication()
     var copies: Copies = Copies()
+    var vacancies: Vacancies = Vacancies()
     var relay: MembershipRelay
+
+    /// Traps unless the fields agree with each other between two steps; only simulations call it.
+    package func checkInvariants() {
+        invariant(lent.count == 1, "the host has its context back")
+        invariant(peers.outgoing.isEmpty, "a step sends all its envelopes")
+        invariant(!left.keys.contains { isOpen($0) }, "a channel that the node has left is not open")
+        invariant(
+            dormant.count <= Self.dormantLimit && !dormant.contains { isOpen($0) },
+            "dormant channels are few, and not open")
+        var queue: MinHeap<Deadline> = deadlines
+        var scheduled: SortedSet<Bytes> = []
+        while let next = queue.popFirst() {
+            if channels[next.name]?.scheduledTime == next.time { scheduled.insert(next.name) }
+        }
+        for name in names {
+            invariant(channels[name]?.lent.isEmpty == true, "no channel keeps the context")
+            invariant(scheduled.contains(name) || due.contains(name), "every open channel will be visited again")
+            self[name]?.checkInvariants()
+        }
+    }
 
     /// Opens the stored channels.
     ///
@@ -75,6 +96,7 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
         if let listingFailure, listingFailure.retryTime <= now.elapsed { openStoredChannels() }
         if peers.take(news, on: plan.id, key: plan.key, at: now.elapsed) {
             if news.cluster != nil || news.revoked != nil { copies.needsReview = true }
+            vacancies.reviewTime = .zero
             for name in names { use(name) { $0.updatePeers(at: now) } }
         }
         for name in news.hasFoundLoss ? names : [] {
@@ -84,6 +106,7 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
             }
         }
         followReminders(at: now)
+        fillVacancies(at: now)
         for envelope in news.envelopes { receive(envelope, at: now) }
         for call in exchange(&context.readmitted, with: []) { handle(call, at: now) }
         for (request, caller) in requests { handle(Context.Call(request: request, caller: caller), at: now) }
@@ -99,7 +122,7 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
         let saveTime = saveMemberships()
         let times: [Instant?] = [
             deadlines.first?.time, listingFailure?.retryTime, saveTime, publicationTime, relay.nextRound,
-            context.readmitted.isEmpty ? nil : now.elapsed,
+            context.readmitted.isEmpty ? nil : now.elapsed, vacancies.reviewTime.map { max($0, now.elapsed) },
         ]
         return times.compactMap { $0 }.min()
     }

@@ -24,6 +24,7 @@ extension SharedChannel.Health {
             "warnings": .list(warnings.map { .text($0) }),
         ]
         json.add("syncProblem", syncProblem.map { .text($0) } ?? .null)
+        json.add("exists", .flag(exists))
         json.add("readWarning", readWarning.map { .text($0) } ?? .null)
         json.add("vectorClock", .object(clock.sorted { $0.key < $1.key }.map { ("\($0)", .count($1)) }))
         json.add("lastSync", .object(lastSyncTimes.sorted { $0.key < $1.key }.map { ("\($0)", time($1)) }))

@@ -42,7 +42,8 @@ extension Vault.Node {
     /// Returns one page of the ids of this node's objects that a key may read.
     func ids(readableBy key: PeerKey, owner: PeerKey?, after: Hash256?) -> [Hash256] {
         var ids: [Hash256] = []
-        for (id, entry) in entries where ids.count < Message.idLimit && after.map({ $0 < id }) != false {
+        for (id, entry) in entries.elements(from: entries.rank(of: after ?? .zero)) where id != after {
+            guard ids.count < Message.idLimit else { break }
             let (policy, isDeleted) = (entry.object.record.policy, entry.object.record.value.isDeleted)
             let isListed =
                 owner == nil ? policy.sealedKey(for: key) != nil : policy.owner == owner && policy.role(of: key) != nil

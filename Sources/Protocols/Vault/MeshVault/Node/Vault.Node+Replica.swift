@@ -79,8 +79,9 @@ extension Vault.Node {
         }
         outbox.persist(.record(merged))
         cursor.position += 1
-        entries[record.id] = Entry(
+        let entry = Entry(
             object: object, placement: placement(of: record.id), position: cursor.position,
             hasLatestPolicy: previous?.hasLatestPolicy == true)
+        setEntry(entry, for: record.id)
     }
 }

@@ -33,7 +33,7 @@ extension Vault.Node {
     /// Returns whether a member keeps an object: its replicas, its owner and its writers do.
     ///
     /// So does the last member that can decrypt it, which thus knows that the object depends on its key.
-    private func keeps(_ member: KeyedNode, _ entry: Entry) -> Bool {
+    func keeps(_ member: KeyedNode, _ entry: Entry) -> Bool {
         let policy = entry.object.record.policy
         if entry.placement.nodes.contains(member.node) || policy.role(of: member.key) == .writer { return true }
         return policy.sealedKey(for: member.key) != nil
@@ -45,8 +45,9 @@ extension Vault.Node {
             .sorted { $0.node < $1.node }
         guard all != members else { return }
         members = all
-        for id in entries.keys {
-            entries[id]?.placement = Vault.Placement(of: id, among: all, count: settings.replicaCount)
+        for (id, var entry) in entries {
+            entry.placement = Vault.Placement(of: id, among: all, count: settings.replicaCount)
+            setEntry(entry, for: id)
         }
         // Peers may now be replicas of other objects, and so may this node.
         cursor.sequence = makeNumber()
@@ -70,13 +71,18 @@ extension Vault.Node {
         let next = members[syncCount % members.count].node
         if !peers.contains(next) { peers.append(next) }
         for peer in peers where peer != identity.node { pull(from: peer, &outbox) }
+        if !surplus.isEmpty { startHandOffs(at: now, &outbox) }
+    }
+
+    private mutating func startHandOffs(at now: Instant, _ outbox: inout Effects) {
         var room = Self.handOffLimit - jobs.values.count { $0.origin == .handOff }
-        let ids = entries.keys
         // The start moves on, so that objects whose replicas are down do not hold up the others.
-        for offset in ids.indices where room > 0 {
-            let id = ids[(syncCount % ids.count + offset) % ids.count]
-            guard let entry = entries[id], !keeps(identity, entry), !jobs.values.contains(where: { $0.object == id })
-            else { continue }
+        var following = entries.elements(from: syncCount % entries.count)
+        var later = surplus.elements(from: surplus.rank(of: RankedHash(following.next()?.key ?? .zero)))
+        var earlier = surplus.makeIterator()
+        for _ in 0..<surplus.count {
+            guard room > 0, let id = (later.next() ?? earlier.next())?.key.hash else { return }
+            guard let entry = entries[id], !jobs.values.contains(where: { $0.object == id }) else { continue }
             room -= 1
             var job = Job(.handOff, object: id, identity: identity.key)
             job.phase = .store
@@ -91,7 +97,7 @@ extension Vault.Node {
         guard let entry = entries[job.object], entry.object.record == job.round.record, !keeps(identity, entry),
             !jobs.values.contains(where: { $0.object == job.object })
         else { return }
-        entries[job.object] = nil
+        setEntry(nil, for: job.object)
         outbox.persist(.drop(job.object))
     }
 
@@ -126,9 +132,10 @@ extension Vault.Node {
         var page = Vault.Page(records: [], next: cursor, members: membersDigest, isLast: true)
         if start != cursor {
             let position = start.sequence == cursor.sequence ? start.position : 0
-            let changed = entries.values.filter { $0.position > position && keeps(peer, $0) }
+            let first = RankedHash(.zero, rank: Int64(min(position, cursor.position)) + 1)
             var size = WireWriter.counting()
-            for entry in changed.sorted(by: { $0.position < $1.position }) {
+            for (change, _) in changeOrder.elements(from: changeOrder.rank(of: first)) {
+                guard let entry = entries[change.hash], keeps(peer, entry) else { continue }
                 guard page.records.count < Vault.Page.recordLimit, size.count < Self.pageByteLimit else {
                     (page.next.position, page.isLast) = (entry.position - 1, false)
                     break

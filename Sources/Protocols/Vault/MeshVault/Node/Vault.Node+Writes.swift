@@ -161,7 +161,7 @@ extension Vault.Node {
         case .fence: job.phase = .carryOver
         case .store: startStore(sent, phase: .confirm, &job, &outbox)
         case .prepare, .query, .process, .carryOver, .confirm:
-            if sent.policy.owner == identity.key { entries[job.object]?.hasLatestPolicy = true }
+            if sent.policy.owner == identity.key { noteLatestPolicy(of: job.object) }
             job.result.object = Vault.Object(sent, chunks: [])
             return true
         }

@@ -24,10 +24,16 @@ extension Vault {
         package var isClient: Bool = false {
             didSet { if isClient { members.removeAll { [identity] in $0 == identity } } }
         }
-        var entries: SortedMap<Hash256, Entry> = SortedMap()
+        /// Each has a consistent record with its id, all chunks of that, and its placement among ``members``.
+        private(set) var entries: BTreeMap<Hash256, Entry> = BTreeMap()
+        /// Exactly the ids of ``entries``, ranked by their positions, which differ and do not exceed ``cursor``.
+        private(set) var changeOrder: BTreeMap<RankedHash, Bool> = BTreeMap()
+        /// Exactly the ids of the ``entries`` that this node does not keep, and so hands off.
+        private(set) var surplus: BTreeMap<RankedHash, Bool> = BTreeMap()
+        /// The retry timer is set while there is a job or a listing.
         var jobs: SortedMap<UInt64, Job> = SortedMap()
         var listings: SortedMap<UInt64, Listing> = SortedMap()
-        /// What this node knows of the changes of its peers.
+        /// What this node knows of the changes of its peers; each feed counts the ``jobs`` that merge its page.
         var feeds: SortedMap<NodeID, Feed> = SortedMap()
         /// The end of this node's own sequence of changes.
         var cursor: Cursor
@@ -47,6 +53,44 @@ extension Vault {
             cursor = Cursor(sequence: nonce)
         }
 
+        /// Checks what holds between steps.
+        ///
+        /// - Complexity: O(objects × members + jobs × members).
+        package func checkInvariants() {
+            var lastPosition: UInt64 = 0
+            for (change, _) in changeOrder {
+                guard let entry = entries[change.hash] else { return invariant(false, "a change has its object") }
+                let record: Record = entry.object.record
+                invariant(record.id == change.hash && record.isConsistent, "a stored record is consistent")
+                invariant(entry.object.chunks.count == record.value.chunks.count, "an object has all its chunks")
+                invariant(entry.position == change.rank && entry.position > lastPosition, "changes are in order")
+                lastPosition = entry.position
+                guard !isClient else { continue }
+                let placement = Placement(of: change.hash, among: members, count: settings.replicaCount)
+                invariant(entry.placement.nodes == placement.nodes, "a placement follows the members")
+                invariant(
+                    surplus.contains(RankedHash(change.hash)) != keeps(identity, entry),
+                    "an object is kept or handed off")
+            }
+            invariant(
+                changeOrder.count == entries.count && lastPosition <= cursor.position, "peers can pull every object")
+            invariant(surplus.allSatisfy { entries.contains($0.key.hash) }, "only stored objects are handed off")
+            invariant(isRetrying || jobs.isEmpty && listings.isEmpty, "every request can time out")
+            for (peer, feed) in feeds {
+                let merging: Int = jobs.values.count { job in job.origin == feed.number.map { .changes(peer, $0) } }
+                invariant(feed.pendingCount == merging, "a feed waits for exactly the merges of its page")
+            }
+        }
+
+        /// Stores or removes an entry, and updates the indexes.
+        mutating func setEntry(_ entry: Entry?, for id: Hash256) {
+            if let old = entries.set(entry, for: id) { changeOrder[RankedHash(id, rank: Int64(old.position))] = nil }
+            if let entry { changeOrder[RankedHash(id, rank: Int64(entry.position))] = true }
+            surplus[RankedHash(id)] = entry.map { keeps(identity, $0) } == false ? true : nil
+        }
+
+        mutating func noteLatestPolicy(of id: Hash256) { entries[id]?.hasLatestPolicy = true }
+
         /// The number of objects that this node stores.
         package var objectCount: Int { entries.count }
 
@@ -62,7 +106,7 @@ extension Vault {
         package mutating func restore(_ stable: Stable) {
             for (id, object) in stable.objects {
                 cursor.position += 1
-                entries[id] = Entry(object: object, placement: placement(of: id), position: cursor.position)
+                setEntry(Entry(object: object, placement: placement(of: id), position: cursor.position), for: id)
             }
         }
 

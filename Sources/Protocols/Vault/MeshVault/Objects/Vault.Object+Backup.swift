@@ -50,6 +50,6 @@ extension Vault.Record {
 extension Vault.Node {
     /// Returns this node's copies of some objects, or of all.
     package func copies(of ids: [Hash256]?) -> [Vault.Object] {
-        ids?.compactMap { entries[$0]?.object } ?? entries.values.map { $0.object }
+        ids?.compactMap { entries[$0]?.object } ?? entries.map { $0.value.object }
     }
 }
