@@ -34,9 +34,8 @@ struct ChannelCopiesTests {
             try run("\(line) --accept-omissions n1", status: 1)
             #expect(try run("\(line) \(option)").contains(#""complete":false"#))
         }
-        try run("restore saved x --accept-omissions plans", status: 2)
-        try run("restore saved x", status: 1)
-        try run("restore saved y \(option)")
+        try run("backup --verify saved --accept-omissions plans", status: 2)
+        #expect(try run("restore saved x").contains("omitted"))
         let file = try #require(FileManager.default.contents(atPath: nodes.path("x/log/channel-copies")))
         #expect(try ChannelCopyTarget.decoded(Array(file))["notes"]?.count == 2)
         #expect(try run("channel delete b notes").contains("copies remain on"))

@@ -10,9 +10,7 @@ enum RestoreSubcommand {
         group: .cluster,
         summary: "create the folders of a new cluster from a backup",
         operands: "FILE FOLDER...",
-        options: InitSubcommand.definition.options.filter { !["--founders", "--peers"].contains($0.name) } + [
-            AcceptedOmissions.option
-        ],
+        options: InitSubcommand.definition.options.filter { !["--founders", "--peers"].contains($0.name) },
         details: """
             Works like "mesh init", but every node starts with the data in FILE, which "mesh backup" wrote. FILE can
             also be - for standard input, or the folder of a stopped node or a copy of it. The new cluster can have
@@ -25,7 +23,7 @@ enum RestoreSubcommand {
             """,
         exitStatuses: [
             .success: "the folders were created from a confirmed backup, or from the intact data of a stopped node",
-            .failure: "the folders were created, but their source is unconfirmed, omits data or has lost some",
+            .failure: "the folders were created, but from an unconfirmed backup or a folder that has lost data",
             .usage: "invalid arguments, a damaged backup, or a folder that is not empty or cannot be written",
         ],
         examples: [
@@ -43,7 +41,6 @@ enum RestoreSubcommand {
                 hint: "write \"mesh restore monday.backup x y z\"")
         }
         let folders = arguments.operands.dropFirst().map { NodeFolder($0) }
-        let accepted = try AcceptedOmissions(arguments)
         try check(folders)
         signal(SIGXFSZ, SIG_IGN)
         let isBFT = try InitSubcommand.BFTOptions(arguments, folderCount: folders.count) != nil
@@ -81,7 +78,7 @@ enum RestoreSubcommand {
             let original = NodeFolder(source)
             DiscardedDataWarning.print(for: try OfflineBackup(original, noOptions).source, in: original)
         }
-        guard summary.gaps.contains(where: { $0 != OfflineBackup.gap }) else { return accepted.check(summary) }
+        guard summary.gaps.contains(where: { $0 != OfflineBackup.gap }) else { return .success }
         Terminal.error("mesh: \(source) may lack data, for the reasons above; prefer another copy if there is one")
         return .failure
     }
