@@ -79,16 +79,19 @@ package final class AmnesiaHost: @unchecked Sendable {
 
     /// The time by which to delay the election timer; `nil` if the node may campaign.
     var electionDelay: Interval? {
-        guard let range = state.electionDelay else { return nil }
+        guard let range = inPlace({ $0.electionDelay }) else { return nil }
         entropy = Random.further(entropy, 1)
         return Random.interval(.nanoseconds(range.lowerBound), .nanoseconds(range.upperBound), from: entropy)
     }
+
+    /// Reads the guard without the copy that Swift makes to call a method of a class's property.
+    private func inPlace<Value>(_ read: (inout AmnesiaGuard) -> Value) -> Value { read(&state) }
 
     func save() throws(FileError) { try state.exchange.history.save(in: folder) }
 
     /// Lets the guard examine what the peers have sent; call it when all records are durable.
     func advance(_ node: borrowing MeshNode, at now: Instant) -> AmnesiaGuard.Action {
-        guard state.isDue(at: now), let raft = node.raft else { return .nothing }
+        guard inPlace({ $0.isDue(at: now) }), let raft = node.raft else { return .nothing }
         let action = state.advance(raft, at: now)
         // A warning of a past loss must be durable before the history that has acted on its evidence.
         for notice in exchange(&state.notices, with: []) { publish(notice) }

@@ -24,9 +24,9 @@ extension FileDirectory {
     func unwatch(_ file: Storage.File) { watchedSizes.withLock { $0?[file] = nil } }
 
     /// Throws if the next start would not find what was written to a descriptor of a watched file.
-    func checkIsInPlace(_ file: Storage.File, _ descriptor: Int32) throws(FileError) {
+    func checkIsInPlace(_ file: Storage.File, at path: String, _ descriptor: Int32) throws(FileError) {
         guard let size = watchedSizes.withLock({ $0?[file] }) else { return }
-        try Self.check("\(path)/\(file)", is: descriptor, size: size)
+        try Self.check(path, is: descriptor, size: size)
     }
 
     /// Throws if the folder or a watched file is gone.

@@ -26,6 +26,7 @@ public struct FileLane: ~Copyable {
 
     private struct OpenFile {
         var file: Storage.File
+        var path: String
         let descriptor: Int32
         /// The preallocated size; 0 if the space could not be reserved.
         var reservedBytes: Int64 = 0
@@ -84,7 +85,7 @@ public struct FileLane: ~Copyable {
         if let index = open.firstIndex(where: { $0.file == file }) { return index }
         let descriptor = unsafe openat(folder.descriptor, file.description, O_RDWR | O_CLOEXEC)
         guard descriptor >= 0 else { throw FileError(errno, at: path(of: file)) }
-        open.append(OpenFile(file: file, descriptor: descriptor))
+        open.append(OpenFile(file: file, path: path(of: file), descriptor: descriptor))
         return open.count - 1
     }
 
@@ -101,9 +102,9 @@ public struct FileLane: ~Copyable {
         #endif
         let wasOpen = open.contains { $0.file == file }
         // `EINTR` counts as a failure, because it may hide an error.
-        let descriptor = open[try openIndex(of: file)].descriptor
-        try check(fdatasync(descriptor), path(of: file))
-        try folder.checkIsInPlace(file, descriptor)
+        let index: Int = try openIndex(of: file)
+        try check(fdatasync(open[index].descriptor), open[index].path)
+        try folder.checkIsInPlace(file, at: open[index].path, open[index].descriptor)
         if !wasOpen { release(file) }
     }
 
@@ -116,6 +117,7 @@ public struct FileLane: ~Copyable {
         // A segment is renamed before its first write, a snapshot after its last.
         if case .newSegment = file, let index = open.firstIndex(where: { $0.file == file }) {
             open[index].file = other
+            open[index].path = path(of: other)
         } else {
             release(file)
         }
@@ -135,7 +137,7 @@ extension FileLane {
         let flags = O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC
         let descriptor = unsafe openat(folder.descriptor, file.description, flags, 0o600)
         guard descriptor >= 0 else { throw FileError(errno, at: path(of: file)) }
-        open.append(OpenFile(file: file, descriptor: descriptor))
+        open.append(OpenFile(file: file, path: path(of: file), descriptor: descriptor))
         guard byteCount > 0, try reserve(byteCount, in: descriptor, of: file) else { return }
         open[0].reservedBytes = byteCount
         open[0].writtenUpTo = 0
@@ -159,7 +161,7 @@ extension FileLane {
         let sparePath = "\(folder.path)/\(spare)"
         let descriptor = unsafe openat(folder.descriptor, spare, O_RDWR | O_CLOEXEC)
         guard descriptor >= 0 else { throw FileError(errno, at: sparePath) }
-        open.append(OpenFile(file: file, descriptor: descriptor))
+        open.append(OpenFile(file: file, path: path(of: file), descriptor: descriptor))
         var status = stat()
         try check(unsafe fstat(descriptor, &status), sparePath)
         let found = Int64(status.st_size)

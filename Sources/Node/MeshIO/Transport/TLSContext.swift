@@ -173,9 +173,13 @@ import MeshCore
         return progress(after: result)
     }
 
+    /// Whether any received bytes are unread; asking costs much less than a read that finds none.
+    private var hasInput: Bool { unsafe BIO_ctrl_wpending(networkBIO) > 0 || SSL_has_pending(session) == 1 }
+
     /// Decrypts at most one record into a buffer at an offset.
     package func read(into buffer: inout [UInt8], at offset: Int, count: inout Int) -> Progress {
         guard !hasFailed else { return .closed }
+        guard isReadBlocked || hasInput else { return .waiting }
         isReadBlocked = false
         ERR_clear_error()
         let space = buffer.count - offset
