@@ -1,9 +1,11 @@
 // Each open tab holds one slot: a Web Lock and the database of the same name. Two tabs with one key would equivocate.
 // A tab that opens also reads the other slots, so that no saved work depends on which slot a later tab gets.
 // A key's rights and its role as a replica cannot be merged, so such a slot is taken first, and the others are named.
+// A slot whose key the browser cannot read is never written, but is merged like any other.
 import { MeshError } from "./errors.js";
 import { deriveIdentity, randomBytes } from "./keys.js";
 import { RELEASED } from "./store.js";
+import { unwrapIdentity, wrapIdentity } from "./stored-identity.js";
 import { toHex } from "./values.js";
 
 /** @typedef {import("./keys.js").Identity} Identity */
@@ -18,12 +20,14 @@ const PATIENCE = 30;
  * @param {string} room
  * @param {{ formerSlots: string[], media: boolean, key?: string }} options `formerSlots` are those that this tab held
  *     before it was reloaded or left the room. The build with `media` is the whole one, which merges shared state too.
+ * @param {string[]} unusable The slots whose keys have proved unreadable.
  * @returns {Promise<import("./store.js").Store>}
  */
-export async function openIndexedDBStore(room, { formerSlots, media: isWhole, key }) {
+export async function openIndexedDBStore(room, options, unusable = []) {
+    const { formerSlots, media: isWhole, key } = options;
     const keyed = await listKeyedSlots(room);
     const { slot, release } = await (key === undefined
-        ? takeSlot(`mesh/${room}/`, formerSlots, [...keyed.keys()])
+        ? takeSlot(`mesh/${room}/`, formerSlots, [...keyed.keys()], unusable)
         : takeSlotOfKey(key, keyed));
     try {
         // A new node need not wait for its database: its key must only be durable before its first record is.
@@ -33,11 +37,16 @@ export async function openIndexedDBStore(room, { formerSlots, media: isWhole, ke
         const [stored, records, vaultWrites, merged = /** @type {string[]} */ ([])] = slots.includes(slot)
             ? await inTime(load(await opening))
             : [undefined, [], []];
-        if (!stored && records.length > 0)
-            throw new Error(`the database ${slot} has records, but its key is unreadable`);
-        const identity = stored ?? (await deriveIdentity(randomBytes(32)));
+        if (stored === null || (!stored && records.length > 0)) {
+            (await opening).close();
+            if (key !== undefined) throw new MeshError("store-damaged", "this browser cannot read that stored key");
+            await release();
+            return openIndexedDBStore(room, options, [...unusable, slot]);
+        }
+        const seed = randomBytes(32);
+        const identity = await (stored ? unwrapIdentity(stored) : deriveIdentity(seed));
         let saving = opening.then(async (database) => {
-            if (!stored) await write(database, "identity", (store) => store.add(identity, "own"));
+            if (!stored) await saveIdentity(database, identity, seed);
             return database;
         });
         saving.catch(() => {});
@@ -107,6 +116,24 @@ export async function openIndexedDBStore(room, { formerSlots, media: isWhole, ke
 }
 
 /**
+ * Stores a new key in the first form that the browser reads back.
+ * @param {IDBDatabase} database
+ * @param {Identity} identity
+ * @param {Uint8Array} seed
+ */
+async function saveIdentity(database, identity, seed) {
+    const save = async (/** @type {object} */ form) => {
+        await write(database, "identity", (store) => store.put(form, "own"));
+        if (!(await inTime(resultOf(database.transaction("identity").objectStore("identity").get("own")))))
+            throw new DOMException("this browser cannot read a key that it has stored", "DataCloneError");
+    };
+    await save(identity).catch(async (error) => {
+        if (error.name !== "DataCloneError") throw error;
+        await save(await wrapIdentity(identity, seed));
+    });
+}
+
+/**
  * Deletes all slots of a room, or none if a tab holds one.
  * @param {string} room
  */
@@ -159,7 +186,7 @@ async function listKeyedSlots(room) {
 
 /**
  * Returns the version of another slot, which its key and its last record determine, and its records unless that
- * version was merged.
+ * version was merged. Its identity is needed only to read what it has written to the vault.
  * @param {string} slot
  * @param {boolean} isWhole
  * @param {string[]} merged
@@ -172,14 +199,15 @@ async function readOther(slot, isWhole, merged) {
         database = await openDatabase(slot);
         const reading = database.transaction(["identity", "records"]);
         const records = reading.objectStore("records");
-        const [identity, last, writes] = await inTime(
+        const [stored, last, writes] = await inTime(
             Promise.all([
                 resultOf(reading.objectStore("identity").get("own")),
                 resultOf(records.openKeyCursor(null, "prev")),
                 readVaultWrites(reading),
             ]),
         );
-        const version = last ? `${toHex(identity?.signing.publicKey ?? [])} ${last.key} ${isWhole}` : "";
+        const identity = stored && writes.length > 0 ? await unwrapIdentity(stored) : undefined;
+        const version = last ? `${stored ? toHex(stored.signing.publicKey) : slot} ${last.key} ${isWhole}` : "";
         if (!last || merged.includes(version)) return { version, identity, writes };
         return {
             version,
@@ -237,15 +265,18 @@ export async function prepareStorage() {
  * @param {string} prefix
  * @param {string[]} formerSlots
  * @param {string[]} preferred
+ * @param {string[]} unusable
  */
-async function takeSlot(prefix, formerSlots, preferred) {
+async function takeSlot(prefix, formerSlots, preferred, unusable) {
+    /** @type {typeof lock} */
+    const take = async (slot, options) => (unusable.includes(slot) ? undefined : lock(slot, options));
     const former = formerSlots.find((slot) => slot.startsWith(prefix));
     const options = former?.endsWith(RELEASED)
         ? { ifAvailable: true }
         : { signal: /** @type {any} */ (AbortSignal).timeout(HANDOVER_TIMEOUT) };
-    let taken = former && (await lock(former.replace(RELEASED, ""), options));
-    for (const slot of preferred) taken ||= await lock(slot, { ifAvailable: true });
-    for (let number = 0; !taken; number++) taken = await lock(prefix + number, { ifAvailable: true });
+    let taken = former && (await take(former.replace(RELEASED, ""), options));
+    for (const slot of preferred) taken ||= await take(slot, { ifAvailable: true });
+    for (let number = 0; !taken; number++) taken = await take(prefix + number, { ifAvailable: true });
     return taken;
 }
 

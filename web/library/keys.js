@@ -1,3 +1,4 @@
+import { publicKeyOf } from "./ed25519.js";
 import { MeshError, messageOf } from "./errors.js";
 import { concatenate, fromHex } from "./values.js";
 
@@ -22,18 +23,40 @@ export function randomBytes(count) {
     return bytes;
 }
 
+/** @param {Uint8Array} bytes */
+function toBase64URL(bytes) {
+    const text = btoa(String.fromCharCode(...bytes));
+    return text.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+}
+
+/**
+ * @param {"Ed25519" | "X25519"} name
+ * @param {Uint8Array} seed
+ * @param {boolean} isExtractable
+ * @returns {Promise<CryptoKey>}
+ */
+async function importPrivateKey(name, seed, isExtractable) {
+    const encoded = concatenate([fromHex(PKCS8_PREFIXES[name]), seed]);
+    const usage = name === "Ed25519" ? "sign" : "deriveBits";
+    try {
+        return await crypto.subtle.importKey("pkcs8", encoded, name, isExtractable, [usage]);
+    } catch (error) {
+        // WebKitGTK refuses the one key in 256 whose first byte is zero.
+        if (seed[0] !== 0) throw error;
+        // X25519 ignores the lowest three bits (RFC 7748, section 5).
+        if (name === "X25519") return importPrivateKey(name, Uint8Array.of(1, ...seed.subarray(1)), isExtractable);
+        const [d, x] = [seed, publicKeyOf(await agreementSecret(seed))].map(toBase64URL);
+        return crypto.subtle.importKey("jwk", { kty: "OKP", crv: name, d, x }, name, isExtractable, [usage]);
+    }
+}
+
 /**
  * @param {"Ed25519" | "X25519"} name
  * @param {Uint8Array} seed
  * @returns {Promise<KeyPair>}
  */
 export async function importKeyPair(name, seed) {
-    const encoded = concatenate([fromHex(PKCS8_PREFIXES[name]), seed]);
-    /** @param {boolean} isExtractable */
-    const load = (isExtractable) =>
-        crypto.subtle.importKey("pkcs8", encoded, { name }, isExtractable, [
-            name === "Ed25519" ? "sign" : "deriveBits",
-        ]);
+    const load = (/** @type {boolean} */ isExtractable) => importPrivateKey(name, seed, isExtractable);
     try {
         const { x = "" } = await crypto.subtle.exportKey("jwk", await load(true));
         const publicKey = Uint8Array.from(atob(x.replaceAll("-", "+").replaceAll("_", "/")), (byte) =>
@@ -48,13 +71,17 @@ export async function importKeyPair(name, seed) {
 /**
  * The X25519 secret is the first half of the SHA-512 of the seed, as on native nodes (RFC 8032, section 5.1.5).
  * @param {Uint8Array} seed
+ */
+export async function agreementSecret(seed) {
+    return new Uint8Array(await crypto.subtle.digest("SHA-512", seed), 0, 32);
+}
+
+/**
+ * @param {Uint8Array} seed
  * @returns {Promise<Identity>}
  */
 export async function deriveIdentity(seed) {
-    const digest = new Uint8Array(await crypto.subtle.digest("SHA-512", seed));
-    const [signing, agreement] = await Promise.all([
-        importKeyPair("Ed25519", seed),
-        importKeyPair("X25519", digest.subarray(0, 32)),
-    ]);
+    const secret = await agreementSecret(seed);
+    const [signing, agreement] = await Promise.all([importKeyPair("Ed25519", seed), importKeyPair("X25519", secret)]);
     return { signing, agreement };
 }
