@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Reorders the functions of a stripped wasm module without imports, so that gzip compresses it by about a twentieth more.
+// Reorders the functions and locals of a stripped wasm module without imports, so that gzip saves about a tenth more.
 //
 //   scripts/build/browser/reorder.js INPUT OUTPUT
 //
@@ -7,47 +7,14 @@
 "use strict";
 
 const fs = require("node:fs");
+const { renumberLocals } = require("./locals.js");
+const { CALL, Reader, skipImmediates } = require("./wasm.js");
 
-const [IMPORTS, FUNCTIONS, EXPORTS, START, ELEMENTS, CODE] = [2, 3, 7, 8, 9, 10];
+const [TYPES, IMPORTS, FUNCTIONS, EXPORTS, START, ELEMENTS, CODE] = [1, 2, 3, 7, 8, 9, 10];
 /** Functions are similar if they share strings of this length that at most `COMMON` functions have. */
-const [STRING_LENGTH, COMMON] = [8, 30];
+const [STRING_LENGTH, COMMON] = [6, 60];
 /** How many of the latest bytes the next function should resemble. */
 const WINDOW = 24_000;
-
-class Reader {
-    offset = 0;
-
-    /** @param {Buffer} bytes */
-    constructor(bytes) {
-        this.bytes = bytes;
-    }
-
-    get isDone() {
-        return this.offset >= this.bytes.length;
-    }
-
-    /** Reads an unsigned LEB128 number, or passes a signed one. */
-    number() {
-        for (let value = 0, scale = 1; ; scale *= 128) {
-            const byte = this.bytes.readUInt8(this.offset++);
-            value += (byte & 127) * scale;
-            if (byte < 128) return value;
-        }
-    }
-
-    /** @param {number} count */
-    take(count) {
-        return this.bytes.subarray(this.offset, (this.offset += count));
-    }
-
-    /**
-     * @template Element
-     * @param {() => Element} read
-     */
-    list(read) {
-        return Array.from({ length: this.number() }, read);
-    }
-}
 
 /**
  * @param {number} value
@@ -68,25 +35,6 @@ function list(elements) {
 }
 
 /**
- * Passes the immediates of an instruction that names no function. Source: WebAssembly 2.0, section 5.4.
- * @param {number} code
- * @param {Reader} reader
- */
-function skipImmediates(code, reader) {
-    /** @type {(first: number, last: number) => boolean} */
-    const within = (first, last) => code >= first && code <= last;
-    let count = 0;
-    if (within(0x02, 0x04) || within(0x0c, 0x0d) || within(0x20, 0x24) || within(0x3f, 0x42)) count = 1;
-    else if (code === 0x11 || within(0x28, 0x3e)) count = 2;
-    else if (code === 0x0e) count = reader.number() + 1;
-    else if (within(0x43, 0x44)) reader.take(code === 0x43 ? 4 : 8);
-    else if (code === 0xfc) count = [0, 0, 0, 0, 0, 0, 0, 0, 2, 1, 2, 1][reader.number()] ?? -1;
-    else if (![0x00, 0x01, 0x05, 0x0b, 0x0f, 0x1a, 0x1b].includes(code) && !within(0x45, 0xc4)) count = -1;
-    if (count < 0) throw new Error(`the module has the unknown instruction 0x${code.toString(16)}`);
-    while (count-- > 0) reader.number();
-}
-
-/**
  * Cuts a function's body at its calls.
  * @param {Buffer} body
  * @returns {(Buffer | number)[]} Code, and the indices of the functions that it calls.
@@ -98,7 +46,7 @@ function split(body) {
     let start = 0;
     while (!reader.isDone) {
         const code = body[reader.offset++];
-        if (code === 0x10) {
+        if (code === CALL) {
             parts.push(body.subarray(start, reader.offset), reader.number());
             start = reader.offset;
         } else {
@@ -159,9 +107,16 @@ function reorder(module) {
     while (!file.isDone) sections.set(file.number(), file.take(file.number()));
     if ([0, IMPORTS, START].some((id) => sections.has(id)))
         throw new Error("the module has custom sections, imports or a start function");
-    const [functions, exported, elements, code] = [FUNCTIONS, EXPORTS, ELEMENTS, CODE].map(
+    const [signatures, functions, exported, elements, code] = [TYPES, FUNCTIONS, EXPORTS, ELEMENTS, CODE].map(
         (id) => new Reader(sections.get(id) ?? Buffer.of(0)),
     );
+    const parameterCounts = signatures.list(() => {
+        // A signature is a tag, the types of the parameters, and those of the results.
+        signatures.number();
+        const parameters = signatures.take(signatures.number());
+        signatures.take(signatures.number());
+        return parameters.length;
+    });
     const types = functions.list(() => functions.number());
     const bodies = code.list(() => code.take(code.number()));
     const parts = bodies.map(split);
@@ -175,8 +130,11 @@ function reorder(module) {
     const renumbered = [];
     order.forEach((index, place) => (renumbered[index] = number(place)));
 
-    const join = (/** @type {number} */ index) =>
-        sized(Buffer.concat(parts[index].map((part) => (typeof part === "number" ? renumbered[part] : part))));
+    const ordered = order.map((index) => ({
+        body: Buffer.concat(parts[index].map((part) => (typeof part === "number" ? renumbered[part] : part))),
+        parameterCount: parameterCounts[types[index]],
+    }));
+    renumberLocals(ordered);
     const readExport = () => {
         const [name, kind, index] = [exported.take(exported.number()), exported.number(), exported.number()];
         return Buffer.concat([sized(name), number(kind), kind === 0 ? renumbered[index] : number(index)]);
@@ -191,7 +149,7 @@ function reorder(module) {
     sections.set(FUNCTIONS, list(order.map((index) => number(types[index]))));
     sections.set(EXPORTS, list(exported.list(readExport)));
     if (sections.has(ELEMENTS)) sections.set(ELEMENTS, list(elements.list(readSegment)));
-    sections.set(CODE, list(order.map(join)));
+    sections.set(CODE, list(ordered.map(({ body }) => sized(body))));
     return Buffer.concat([header, ...[...sections].flatMap(([id, content]) => [number(id), sized(content)])]);
 }
 
