@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { Hues } from "../../../web/hub/common/hues.js";
 import { replay } from "../../../web/hub/examples/four-in-a-row.js";
 import { Child, temporaryFolder } from "./support/process.js";
 
@@ -146,6 +147,46 @@ export const tests = {
         }
         await second.shows("#state", `${MARKUP} wins`);
         await finish(first, second);
+    },
+
+    async "a call reaches a tab that comes later, which answers with audio, and ends when they hang up"(t) {
+        const { link } = await t.hub();
+        const first = await open(t, link, "call.html", MARKUP);
+        await first.click("#with-video");
+        await first.shows(".own", MARKUP);
+        const second = await open(t, link, "call.html", "Second");
+        await second.shows("#tiles", MARKUP);
+        await second.until(() => document.querySelector("video").videoWidth > 0);
+        const players = () =>
+            [...document.querySelectorAll("video")].map(({ muted, srcObject }) => {
+                const kinds = srcObject.getTracks().flatMap(({ enabled, kind }) => (enabled ? kind : []));
+                return `${muted ? "silent" : "audible"} ${kinds.sort()}`;
+            });
+        await second.untilEqual(players, ["silent audio,video"]);
+        await second.click("#with-audio");
+        await second.untilEqual(players, ["audible audio,video", "silent audio"]);
+        await first.click("#microphone");
+        await first.untilEqual(players, ["silent video", "audible audio"]);
+        await first.click("#hang-up");
+        await second.untilEqual(players, ["silent audio"]);
+        for (const tab of [first, second]) await assertOnlyText(tab);
+    },
+
+    "those in a room have distinct colours, however many have been there before"() {
+        for (let past = 0; past < 50; past++) {
+            const [hues, present] = [new Hues(), []];
+            hues.present = () => present;
+            for (let number = 0; number < past; number++) hues.of(`past ${number}`);
+            for (const least of [90, 90, 90, 60, 45, 30]) {
+                const id = `n${(past + 1) * 7919 ** present.length}`;
+                for (const other of present) {
+                    const angle = Math.abs(hues.of(id) - hues.of(other));
+                    assert.ok(Math.min(angle, 360 - angle) >= least, `${id} and ${other} are ${angle}° apart`);
+                }
+                hues.of(id);
+                present.push(id);
+            }
+        }
     },
 
     async "a page with a damaged link says why it cannot join"(t) {

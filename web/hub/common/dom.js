@@ -1,4 +1,5 @@
 // Builds elements. A string always becomes a text node, so nothing from a peer is ever parsed as HTML.
+import { Hues } from "./hues.js";
 
 /** @typedef {Node | string | false | undefined} Child */
 /** @typedef {Record<string, string | number | undefined>} Attributes `hue` sets the colour of a peer. */
@@ -51,23 +52,11 @@ export function find(id, type) {
     return /** @type {Found} */ (/** @type {unknown} */ (found));
 }
 
-const PALETTE = [250, 25, 160, 310, 70, 205, 350, 125];
-/** @type {Map<string, number>} */
-const hues = new Map();
+export const hues = new Hues();
 
-/**
- * The hue of a peer. It follows from the id, unless this page has given that hue away and another is used less.
- * @param {string} id
- */
+/** @param {string} id A peer's. */
 export function hueOf(id) {
-    const known = hues.get(id);
-    if (known !== undefined) return known;
-    const first = [...id].reduce((sum, character) => sum + character.charCodeAt(0), 0) % PALETTE.length;
-    const candidates = [...PALETTE.slice(first), ...PALETTE.slice(0, first)];
-    const uses = candidates.map((hue) => [...hues.values()].filter((used) => used === hue).length);
-    const hue = candidates[uses.indexOf(Math.min(...uses))];
-    hues.set(id, hue);
-    return hue;
+    return hues.of(id);
 }
 
 /**

@@ -1,10 +1,17 @@
 // What all pages share: joining the room of the link, the header, the list of peers, and error messages.
 import { join, MeshError } from "../../library/index.js";
-import { count, element, hueOf, shorten } from "./dom.js";
+import { count, element, hueOf, hues, shorten } from "./dom.js";
 
 /** @typedef {import("../../library/index.js").Room} Room */
 
-const PAGES = { "./": "Demo", "chat.html": "Chat", "editor.html": "Editor", "game.html": "Game", "live.html": "Live" };
+const PAGES = {
+    "./": "Demo",
+    "chat.html": "Chat",
+    "editor.html": "Editor",
+    "game.html": "Game",
+    "call.html": "Call",
+    "live.html": "Live",
+};
 const ANIMALS = "Badger Crane Finch Fox Gecko Hare Heron Ibis Koala Lynx Mole Newt Otter Owl Seal Wren".split(" ");
 
 /** The parameters of the link. */
@@ -35,6 +42,7 @@ export async function enter(defaultName) {
     }
     try {
         const room = await join(location.href, { name: parameters.get("name") ?? defaultName ?? randomName() });
+        hues.present = () => [room, ...room.peers].map(({ id }) => id);
         header.append(...describeRoom(room));
         room.on("error", (error, peer) => report(error, typeof peer === "string" ? nameOf(room, peer) : undefined));
         if (room.role === "reader")
