@@ -122,9 +122,12 @@ function startWorker() {
     };
 }
 
-/** @param {string} script */
+/**
+ * Starts a classic worker, because Chromium refuses a module to a page that is a local file.
+ * @param {string} script
+ */
 function workerOf(script) {
-    return new Worker(URL.createObjectURL(new Blob([script], { type: "text/javascript" })), { type: "module" });
+    return new Worker(URL.createObjectURL(new Blob([script], { type: "text/javascript" })));
 }
 
 function createWorker() {
@@ -134,7 +137,11 @@ function createWorker() {
             return new Worker(new URL("./worker.js", import.meta.url), { type: "module" });
         }
         // A worker's own script must have the page's origin, but what it imports need not.
-        return workerOf(`import ${JSON.stringify(import.meta.url.replace(/[^/]*$/, "worker.js"))};`);
+        const url = JSON.stringify(import.meta.url.replace(/[^/]*$/, "worker.js"));
+        return workerOf(
+            "const early = []; onmessage = (event) => early.push(event);" +
+                `import(${url}).then(() => early.forEach(onmessage), (error) => reportError(error));`,
+        );
     } catch (error) {
         throw new MeshError("load-failed", `cannot start the worker: ${messageOf(error)}`);
     }

@@ -8,5 +8,5 @@ const host = new Host({
     eraseStore: eraseIndexedDBStore,
     WebSocket,
 });
-addEventListener("message", ({ data }) => host.receive(data));
+self.onmessage = ({ data }) => host.receive(data);
 prepareStorage();
