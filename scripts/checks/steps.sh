@@ -26,7 +26,7 @@ steps=(
     "hub|integration|turn|the hub speaks PeerPigeon's protocol, WebSocket and TLS to the websockets package, federates and keeps its limits"
     "webrtc|integration|turn|native nodes exchange data over WebRTC with aiortc, Chromium and each other"
     "browser|integration|turn|the pages work in a headless browser: content, keyboard and frame rate"
-    "tabs|integration|turn|the JavaScript library, as npm installs it, works in Chromium, Firefox and Node.js, and beside native nodes"
+    "tabs|integration|turn|the JavaScript library, as npm installs it, works in Chromium, Firefox, WebKit and Node.js, and beside native nodes"
     "released-library|integration|turn|the JavaScript programs and the tabs' storage of each released commit still work"
     "deploy|integration|turn|the files under deploy/ parse and agree with each other"
     "wasm|integration|beside|the pure targets compile as Embedded Swift, for the playground and for the JavaScript library"

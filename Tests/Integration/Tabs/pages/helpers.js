@@ -30,7 +30,7 @@ window.codeOf = async (action) => {
 
 /** The library's peer connections, whose statistics prove that media was decoded. */
 window.connections = [];
-window.RTCPeerConnection = class extends RTCPeerConnection {
+window.RTCPeerConnection = class extends (window.RTCPeerConnection ?? Object) {
     constructor(configuration) {
         super(configuration);
         window.connections.push(this);

@@ -40,7 +40,7 @@ class Connection {
     }
 }
 
-class Tab {
+export class Tab {
     /** Runs a function in the page. Its arguments and its result travel as JSON; what it throws is thrown here. */
     async run(script, ...args) {
         const reply = JSON.parse(

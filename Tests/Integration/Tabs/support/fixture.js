@@ -1,12 +1,20 @@
-// What a test starts: hubs, tabs and native nodes. All of it ends with the test, except the two browsers.
+// What a test starts: hubs, tabs and native nodes. All of it ends with the test, except the browsers.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { startChromium, startFirefox } from "./browsers.js";
 import { Child } from "./process.js";
+import { serveRTC } from "./remote-rtc.js";
 import { serveApplication } from "./site.js";
+import { startWebKit } from "./webkit.js";
 
+const STARTERS = {
+    // The name stands for a page that is neither on localhost nor encrypted.
+    chromium: () => startChromium("--host-resolver-rules=MAP insecure.test 127.0.0.1"),
+    firefox: startFirefox,
+    webkit: startWebKit,
+};
 const browsers = {};
 
 export function program(name) {
@@ -24,6 +32,9 @@ export class Fixture {
     #tabs = new Set();
     #cleanups = [];
     #site;
+    #rtcURL;
+    /** Whether WebKit opens the pages that the test asks of Chromium. */
+    prefersWebKit = false;
 
     defer(cleanup) {
         this.#cleanups.unshift(cleanup);
@@ -50,12 +61,19 @@ export class Fixture {
         return (this.#site ??= serveApplication());
     }
 
-    /** Opens a page in "chromium" or "firefox". */
-    async page(browser, url) {
-        // The name stands for a page that is neither on localhost nor encrypted.
-        browsers[browser] ??=
-            browser === "firefox" ? startFirefox() : startChromium("--host-resolver-rules=MAP insecure.test 127.0.0.1");
-        const tab = await (await browsers[browser]).open(url ?? (await this.site()).url);
+    /** Where those without WebRTC get it; see remote-rtc.js. */
+    rtcURL() {
+        return (this.#rtcURL ??= this.#open("chromium").then((page) => serveRTC(this, page)));
+    }
+
+    /** Opens a page in "chromium", "firefox" or "webkit". */
+    page(browser, url) {
+        return this.#open(this.prefersWebKit && browser === "chromium" ? "webkit" : browser, url);
+    }
+
+    async #open(name, url) {
+        const browser = await (browsers[name] ??= STARTERS[name]());
+        const tab = await browser.open(url ?? (await this.site()).url, name === "webkit" && (await this.rtcURL()));
         this.#tabs.add(tab);
         return tab;
     }

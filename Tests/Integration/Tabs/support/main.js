@@ -5,7 +5,7 @@ import { Fixture } from "./fixture.js";
 /** Ends a test that hangs in a call, which no condition's limit covers. */
 const TIMEOUT = 600_000;
 
-const words = process.argv.slice(2).filter((word) => word !== "--long");
+const words = process.argv.slice(2).filter((word) => !["--long", "--webkit"].includes(word));
 const isLong = process.argv.includes("--long");
 const folder = new URL("..", import.meta.url);
 let [count, failed] = [0, 0];
@@ -19,6 +19,7 @@ for (const file of readdirSync(folder)
         if (words.length > 0 && !words.some((word) => name.includes(word))) continue;
         const [fixture, start] = [new Fixture(), Date.now()];
         const timeout = new Promise((_, reject) => setTimeout(() => reject(new Error("the test hangs")), TIMEOUT));
+        fixture.prefersWebKit = process.argv.includes("--webkit");
         count += 1;
         try {
             await Promise.race([Promise.resolve(test(fixture)).then(() => fixture.checkPages()), timeout]);
