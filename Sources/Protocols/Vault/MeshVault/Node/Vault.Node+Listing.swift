@@ -40,13 +40,13 @@ extension Vault.Outcome {
 /// Finds objects without knowing their names.
 extension Vault.Node {
     /// Returns one page of the ids of this node's objects that a key may read.
-    func ids(readableBy key: PeerKey, owner: PeerKey?, after: Hash256?) -> [Hash256] {
+    func ids(owner: PeerKey?, after: Hash256?, readableBy isReader: (PeerKey) -> Bool) -> [Hash256] {
         var ids: [Hash256] = []
         for (id, entry) in entries.elements(from: entries.rank(of: after ?? .zero)) where id != after {
             guard ids.count < Message.idLimit else { break }
             let (policy, isDeleted) = (entry.object.record.policy, entry.object.record.value.isDeleted)
-            let isListed =
-                owner == nil ? policy.sealedKey(for: key) != nil : policy.owner == owner && policy.role(of: key) != nil
+            let isNamed = isReader(policy.owner) || policy.grants.contains { isReader($0.key) }
+            let isListed = owner == nil ? isNamed : policy.owner == owner && (isNamed || policy.space != .private)
             if isListed, !isDeleted { ids.append(id) }
         }
         return ids
@@ -56,7 +56,7 @@ extension Vault.Node {
         let owner = request.owner
         var listing = Vault.Listing(request: requestNumber, owner: owner, acceptsMinorities: request.acceptsMinorities)
         while true {
-            let page = ids(readableBy: identity.key, owner: owner, after: listing.ids.last)
+            let page = ids(owner: owner, after: listing.ids.last) { $0 == identity.key }
             listing.ids += page
             if page.count < Message.idLimit { break }
         }

@@ -149,8 +149,12 @@ extension Vault {
                 if let member { handlePull(after: cursor, number: number, from: member, &outbox) }
             case .changes(let number, let page): handleChanges(page, number: number, from: peer, at: now, &outbox)
             case .list(let number, let owner, let after):
-                guard let member else { return }
-                outbox.send(.listing(number, ids(readableBy: member.key, owner: owner, after: after)), to: peer)
+                // A client is known only by its id, which names its key only where ids are derived from keys.
+                guard member != nil || identity.node.rawValue == identity.id.word0 else { return }
+                let page = ids(owner: owner, after: after) { key in
+                    member.map { $0.key == key } ?? (key.id.word0 == peer.rawValue)
+                }
+                outbox.send(.listing(number, page), to: peer)
             case .listing(let number, let ids): handleListing(ids, number: number, from: peer, &outbox)
             }
         }
@@ -260,11 +264,11 @@ extension Vault.Node {
 }
 
 extension Vault.Message {
-    /// Whether a node that is no member may send the message: it reads or writes one object.
+    /// Whether a node that is no member may send the message: it reads or writes one object, or lists its own.
     fileprivate var isOpenToClients: Bool {
         switch self {
-        case .query, .store, .fetch, .chunk: true
-        case .state, .pull, .changes, .list, .listing: false
+        case .query, .store, .fetch, .chunk, .list: true
+        case .state, .pull, .changes, .listing: false
         }
     }
 }
