@@ -14,6 +14,9 @@ export { Room };
 /** @typedef {import("./chain.js").Chain} Chain */
 /** @typedef {import("./media.js").MediaStatus} MediaStatus */
 /** @typedef {import("./services.js").SharedState} SharedState */
+/** @typedef {import("./messages.js").MessageDetails} MessageDetails */
+/** @typedef {import("./raft.js").StateMachine} StateMachine */
+/** @typedef {import("./vault.js").VaultEntry} VaultEntry */
 
 /**
  * @template [Item=import("./values.js").Value]

@@ -14,6 +14,11 @@ export class OrderedCalls {
         this.#host = host;
     }
 
+    /** Resolves once the calls so far have ended. */
+    async settled() {
+        await Promise.allSettled(this.#latest.values());
+    }
+
     /**
      * @param {string} method
      * @param {{ name?: string, key?: string } & Record<string, unknown>} args

@@ -1,8 +1,9 @@
-// Shared state, the DHT and Raft.
+// Shared state and the DHT.
 import { checkArgument, checkedOptions, MeshError } from "./errors.js";
 import { KeyValue } from "./key-value.js";
 import { OrderedCalls } from "./ordered-calls.js";
 import { checkName, decodeValue, encodeValue, fromUTF8, toUTF8 } from "./values.js";
+import { beginWatch, checkWatcher } from "./watches.js";
 
 /** @typedef {import("./host-client.js").HostClient} HostClient */
 /** @typedef {import("./values.js").Value} Value */
@@ -68,10 +69,12 @@ export class Storage {
 
 /** Stores each value on several replicas. Every call needs a majority of them. */
 export class DHT {
+    #host;
     #calls;
 
     /** @param {HostClient} host */
     constructor(host) {
+        this.#host = host;
         this.#calls = new OrderedCalls(host);
     }
 
@@ -103,69 +106,19 @@ export class DHT {
     async delete(key) {
         await this.#calls.call("dht.put", { key: checked(key), value: null });
     }
-}
-
-/** A linearizable key-value store. Every call needs a majority of the voters. */
-export class Raft {
-    #host;
-    #calls;
-    #room;
 
     /**
-     * @param {HostClient} host
-     * @param {import("./channel-room.js").ChannelRoom} room
-     */
-    constructor(host, room) {
-        this.#host = host;
-        this.#calls = new OrderedCalls(host);
-        this.#room = room;
-    }
-
-    /** The leader's id, if one is known. The room's event `status` reports changes. */
-    get leader() {
-        return this.#room.status.leader;
-    }
-
-    get isLeader() {
-        return this.leader === this.#room.id;
-    }
-
-    /** Starts the group of a room without native nodes. Exactly one tab must call it, once. */
-    async create() {
-        await this.#host.call("raft.create", {});
-    }
-
-    /**
+     * Calls `watcher` with a key's value, and then with newer ones. A value that is soon replaced may be skipped.
      * @param {string} key
-     * @returns {Promise<Value>} `undefined` if there is none.
+     * @param {(value: Value) => void} watcher It gets `undefined` if there is no value.
+     * @param {import("./watches.js").WatchOptions} [options]
+     * @returns {() => void} A function that stops it.
      */
-    async get(key) {
-        return decodeOptional(await this.#calls.call("raft.get", { key: checked(key) }));
-    }
-
-    /**
-     * @param {string} key
-     * @param {Value} value
-     */
-    async set(key, value) {
-        await this.#calls.call("raft.put", { key: checked(key), value: encodeValue(value) });
-    }
-
-    /** @param {string} key */
-    async delete(key) {
-        await this.#calls.call("raft.delete", { key: checked(key) });
-    }
-
-    /**
-     * Sets a value only if the present one equals `expected`, and returns whether it did.
-     * @param {string} key
-     * @param {Value} expected `undefined` if the key must have no value.
-     * @param {Value} value
-     * @returns {Promise<boolean>}
-     */
-    async compareAndSwap(key, expected, value) {
-        const before = expected === undefined ? null : encodeValue(expected);
-        return this.#calls.call("raft.swap", { key: checked(key), expected: before, value: encodeValue(value) });
+    watch(key, watcher, options = {}) {
+        checkWatcher(watcher);
+        const { onError } = checkedOptions(options, "watch", ["onError"]);
+        const args = { key: checked(key) };
+        return beginWatch(this.#host, "storage.watch", args, (bytes) => watcher(decodeOptional(bytes)), onError);
     }
 }
 

@@ -1,11 +1,20 @@
 import { checkArgument, checkedOptions, MeshError } from "./errors.js";
 import { OrderedCalls } from "./ordered-calls.js";
 import { checked, decodeOptional } from "./services.js";
-import { checkName, encodeValue } from "./values.js";
+import { checkName, encodeValue, fromUTF8 } from "./values.js";
+import { beginWatch, checkWatcher } from "./watches.js";
 
 /** @typedef {import("./values.js").Value} Value */
 /** @typedef {import("./store.js").VaultWrite} VaultWrite */
 /** @typedef {{ name: string, owner: string | null }} ObjectName */
+
+/**
+ * @typedef {object} VaultEntry
+ * @property {string} name
+ * @property {string} owner The owner's key.
+ * @property {"private" | "public" | "frozen"} space
+ * @property {number} size The bytes of the encoded value.
+ */
 
 /** Stores values encrypted on other nodes. An `owner` is a peer's `key`; the default is this node. */
 export class Vault {
@@ -17,6 +26,11 @@ export class Vault {
      * @type {Map<string, VaultWrite[]>}
      */
     #writes = new Map();
+    /**
+     * For each watch, a function that points it to the object that `get` would read.
+     * @type {Set<() => void>}
+     */
+    #watches = new Set();
 
     /** @param {import("./host-client.js").HostClient} host */
     constructor(host) {
@@ -78,6 +92,53 @@ export class Vault {
         await this.#write("vault.revoke", { ...object(name), key: checked(key) });
     }
 
+    /**
+     * Lists by name the objects that this tab's key owns or was granted, or all of one `owner` that it can read.
+     * @param {{ owner?: string, prefix?: string }} options
+     * @returns {Promise<VaultEntry[]>}
+     */
+    async list(options = {}) {
+        const { owner, prefix = "" } = checkedOptions(options, "list", ["owner", "prefix"]);
+        checkName(prefix, "a prefix");
+        const args = { prefix, owner: owner === undefined ? null : checked(owner) };
+        await this.#calls.settled();
+        /** @type {(Omit<VaultEntry, "name"> & { name: Uint8Array })[]} */
+        const found = await this.#host.call("vault.list", args);
+        return found
+            .map((entry) => ({ ...entry, name: fromUTF8(entry.name) }))
+            .sort((first, second) => compare(first.name, second.name) || compare(first.owner, second.owner));
+    }
+
+    /**
+     * Calls `watcher` with an object's value, and then with newer ones. A value that is soon replaced may be skipped.
+     * @param {string} name
+     * @param {(value: Value) => void} watcher It gets `undefined` if there is no value.
+     * @param {{ owner?: string, onError?: (error: MeshError) => void }} options
+     * @returns {() => void} A function that stops it.
+     */
+    watch(name, watcher, options = {}) {
+        checkWatcher(watcher);
+        const { owner, onError } = checkedOptions(options, "watch", ["owner", "onError"]);
+        const named = object(name, owner);
+        let reader = this.#otherWriter(named);
+        const begin = () => {
+            const args = { name, owner: named.owner ?? reader ?? null, reader: reader ?? null };
+            return beginWatch(this.#host, "storage.watch", args, (bytes) => watcher(decodeOptional(bytes)), onError);
+        };
+        let stop = begin();
+        const update = () => {
+            if (reader === this.#otherWriter(named)) return;
+            reader = this.#otherWriter(named);
+            stop();
+            stop = begin();
+        };
+        this.#watches.add(update);
+        return () => {
+            this.#watches.delete(update);
+            stop();
+        };
+    }
+
     /** @param {ObjectName} named */
     async #read(named) {
         const other = this.#otherWriter(named);
@@ -115,6 +176,7 @@ export class Vault {
         const time = Math.max(Date.now(), (this.#writes.get(name)?.[0].time ?? 0) + 1);
         const write = { name, owner: owner ?? this.#key, writer: this.#key, time };
         this.#remember(write);
+        for (const update of this.#watches) update();
         return this.#host.request((call) => ["vault.note", call, write]);
     }
 
@@ -142,4 +204,12 @@ export class Vault {
 function object(name, owner) {
     checkName(name, "the name of an object");
     return { name, owner: owner === undefined ? null : checked(owner) };
+}
+
+/**
+ * @param {string} first
+ * @param {string} second
+ */
+function compare(first, second) {
+    return Number(first > second) - Number(first < second);
 }

@@ -39,6 +39,7 @@ extension Tab {
 extension Tab.Node {
     mutating func awaitConfirmations(ofBroadcast isBroadcast: Bool) {
         for peer in peers where !isBroadcast || network.peer(peer)?.features.contains(.messages) == true {
+            if hides(peer) { continue }
             let index = delivery.receivers.firstIndex { $0.peer == peer } ?? delivery.receivers.count
             if index == delivery.receivers.count {
                 delivery.receivers.append(.init(peer: peer, link: network.connection(to: peer), probe: 0))

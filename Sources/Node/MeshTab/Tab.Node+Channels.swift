@@ -92,7 +92,9 @@ extension Tab.Node {
             unsignedCalls.removeAll { $0 == Int64(bitPattern: id) }
             items.append(.error(Int64(bitPattern: id), Tab.Failure(reason)))
         case .appeared(let presence):
-            if peers.contains(presence.node) { reportPresence(presence.status, of: presence.node, in: name) }
+            if peers.contains(presence.node), !hides(presence.node) {
+                reportPresence(presence.status, of: presence.node, in: name)
+            }
         case .disappeared(let peer): reportPresence(nil, of: peer, in: name)
         case .forked(let author, _):
             let failure = Tab.Failure("forked", "a peer has signed two histories of a channel, and both are kept")

@@ -16,7 +16,7 @@ extension Tab.Node {
             case .hub(let output): report(output)
             case .connection(let number, let action): items.append(item(for: action, on: .number(number)))
             case .signal(let signal, to: let key): carry(signal, to: key)
-            case .joined(let peer): joined.append(peer)
+            case .joined(let peer): if !hides(peer) { joined.append(peer) }
             case .left(let peer, let reason): reportDeparture(of: peer, reason)
             case .changed: hasChanged = true
             case .failed(let peer?, let failure): items.append(Tab.Failure(failure).problem(with: peer))
@@ -58,6 +58,10 @@ extension Tab.Node {
         peers.removeAll { $0 == peer }
         stopAwaiting(peer, isMissed: reason.cause != .left)
         guard !joined.contains(peer) else { return joined.removeAll { $0 == peer } }
+        if !hides(peer) { reportLeave(of: peer, Tab.Failure(reason)) }
+    }
+
+    mutating func reportLeave(of peer: NodeID, _ reason: Tab.Failure) {
         reportPresence(of: peer, isHere: false)
         let members: [CBOR.Field] = [
             .field("peer", CBOR(peer)), .field("code", .text(reason.code)), .field("message", .text(reason.message)),
@@ -77,7 +81,8 @@ extension Tab.Node {
     mutating func reportPeers() {
         guard hasNewPeers else { return }
         hasNewPeers = false
-        let (all, known) = (network.peers, links)
+        let all = Services.isWhole ? network.peers.filter { !hides($0.id) } : network.peers
+        let known = links
         items.append(.event("peers", .list(all.map { CBOR($0) })))
         links = []
         for peer in all {

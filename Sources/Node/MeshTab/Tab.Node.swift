@@ -99,9 +99,11 @@ extension Tab {
             var (link, limits) = (plan.link, plan.settings)
             if plan.signalling != .hub { link.hubs = [] }
             if plan.signalling == .manual { limits.attemptTimeout = .seconds(600) }
+            var features = Services.features
+            if plan.hasMedia { features.formUnion(.media) }
+            if Services.isWhole, plan.extendsServices { features.formUnion(.sealing) }
             network = Room.Network(
-                pass: plan.pass, link: link, about: plan.about,
-                features: plan.hasMedia ? Services.features.union(.media) : Services.features, settings: limits,
+                pass: plan.pass, link: link, about: plan.about, features: features, settings: limits,
                 random: plan.random)
             var settings = Channel.Settings()
             // Where all pairs are linked, the author pushes to everybody and nobody forwards.
@@ -203,6 +205,8 @@ extension Tab {
                     beginFlush(call)
                 } else if call.method == "commit" {
                     effects.append(.output(.done(call.id)))
+                } else if Services.isWhole, call.method == "block" {
+                    try performBlocking(call)
                 } else if call.method.hasPrefix("signal.") {
                     try performSignalling(call)
                 } else if call.method == "unwatch" || call.method.hasPrefix("channel.") {
@@ -231,7 +235,7 @@ extension Tab {
             case .network(let id): stepNetwork(.answer(Cryptography.Answer(id: id, answer.result)))
             case .channels(let id): stepChannels(.command(.answer(id: id, answer.content)))
             case .service(let part, let id, let cipher):
-                if Services.hasCiphers { perform(cipher.resume(with: answer.result), for: part, id) }
+                if Services.isWhole { perform(cipher.resume(with: answer.result), for: part, id) }
             case .invitation(let invitation): items.append(invitation.reply(signature: answer.content, plan))
             }
         }
@@ -258,9 +262,9 @@ extension Tab {
                     let full = Failure("crowded", "a peer's queue is full, so the message did not go to all; send less")
                     items.append(network.droppedFrames == dropped ? .done(call) : .error(call, full))
                 case .ask(let part, let request):
-                    if Services.hasCiphers { perform(Cipher.begin(request.operation), for: part, request.id) }
+                    if Services.isWhole { perform(Cipher.begin(request.operation), for: part, request.id) }
                 case .askAs(let key, let id, let operation):
-                    if Services.hasCiphers { perform(Cipher.begin(operation, openingAs: key), for: .profile, id) }
+                    if Services.isWhole { perform(Cipher.begin(operation, openingAs: key), for: .profile, id) }
                 case .setTimer(let part, let code, let time): effects.append(.setTimer(.service(part, code), at: time))
                 case .cancelTimer(let part, let code): effects.append(.cancelTimer(.service(part, code)))
                 case .persist(let record, let next):

@@ -28,6 +28,10 @@ package enum Tab {
         package var hasMedia: Bool = false
         /// See `Gossip.Settings`; the library always asks for it, but recordings of cc8c436f replay without it.
         package var keepsDeletions: Bool = false
+        /// Whether the tab has an inbox and sealed messages, announces its writes, and lists the vault for clients.
+        ///
+        /// The library always asks for it, but recordings of cc8c436f replay without it.
+        package var extendsServices: Bool = false
         package var signalling: Signalling = .hub
         package var settings: Room.Network.Settings = Room.Network.Settings()
         /// A generator with a new seed for each start.
@@ -64,6 +68,7 @@ package enum Tab {
             message = failure.message
         }
 
+        static var blocked: Failure { Failure("blocked", "this tab has blocked the peer") }
         static var readOnly: Failure { Failure("forbidden", "this link may only read") }
 
         /// The event that reports a failure which no call has caused.

@@ -156,6 +156,23 @@ export const tests = {
         assert.deepEqual(await tab.run(() => window.room.state.value), { native: "blue", guest: "red" });
         assert.equal(await mesh("get", "a", "guest"), "red");
         assert.match(await mesh("channel", "read", "a", "doc", "log"), /^tab$/m);
+
+        await mesh.retry("propose", "a", "put", "watched", "old");
+        await tab.run(() => {
+            const seen = (window.seen = {});
+            for (const store of ["raft", "dht"]) window.room[store].watch("watched", (value) => (seen[store] = value));
+            window.room.raft.follow({ apply: (command, { index }) => (seen[index] = command.length) });
+        });
+        for (const length of [3000, 1]) await tab.run((length) => window.room.raft.propose("x".repeat(length)), length);
+        await mesh.retry("propose", "b", "put", "watched", "new");
+        await mesh.retry("dht", "put", "b", "watched", "new");
+        await tab.untilEqual(() => window.seen, { raft: "new", dht: "new", 1: 3000, 2: 1 });
+        const seal = () => window.codeOf(() => window.room.send(1, { to: window.room.peers[0].id, sealed: true }));
+        assert.equal(await tab.run(seal), "unsupported");
+        await eventually(tab, () => window.room.vault.put("diary", "secret"));
+        await mesh.retry("vault", "put", "b", "not granted", "secret");
+        const names = async () => (await window.room.vault.list()).map(({ name }) => name);
+        assert.deepEqual(await eventually(tab, names), ["diary"]);
     },
 };
 

@@ -21,6 +21,7 @@ export const tests = {
         const tabs = await t.linkedTabs(["chromium", "firefox", "chromium"], (await t.hub()).link);
         const [first, second, third] = tabs;
 
+        await second.run(() => void window.room.topic("moves").subscribe(() => {}));
         await third.run(
             () =>
                 void window.room

@@ -84,6 +84,25 @@ struct RoomScenarioTests {
         expectHeld(result)
     }
 
+    @Test("Tabs apply one sequence of commands across the loss of a leader, and a late one begins with a snapshot")
+    func commands() throws {
+        let timeline = "timeline\n  at 0s  crash n5 for 12s\n  at 6s  crash leader for 3s"
+        let result = try report(
+            tabs: 4, seconds: 28, settings: "inbox on", mix: "propose 90% edit 10%", timeline,
+            expect: [
+                "always room-log", "always room-convergence", "at end: n5 restores >= 1", "at end: n5 commands >= 60",
+            ])
+        expectHeld(result)
+    }
+
+    @Test("The checker reports a snapshot that differs from the commands which it replaces")
+    func wrongSnapshot() throws {
+        let result = try report(
+            tabs: 2, seconds: 22, settings: "defect 10", mix: "propose 100%", "timeline\n  at 8s  crash n3 for 100ms",
+            expect: ["always room-log"])
+        #expect(result.violation?.property.description == "room-log")
+    }
+
     @Test(
         "The checker reports each defect",
         arguments: [
@@ -96,6 +115,7 @@ struct RoomScenarioTests {
             ("defect 6", "broadcast 100%", "", "messages"),
             ("defect 7", "media 100%", "", "offers"),
             ("defect 8", "media 100%", "", "media"),
+            ("defect 9", "propose 100%", "", "log"),
             ("blocked-pairs 100", "edit 100%", "", "connected"),
         ])
     func defects(settings: String, mix: String, rest: String, property: String) throws {
@@ -121,7 +141,7 @@ struct RoomScenarioTests {
 
     @Test(
         "No property passes in a run that could not have broken it",
-        arguments: ["admission", "rights", "messages", "convergence", "delivery"])
+        arguments: ["admission", "rights", "messages", "convergence", "delivery", "log"])
     func evidence(property: String) throws {
         let result = try report(tabs: 1, mix: "media 100%", expect: ["always room-\(property)"])
         #expect(result.outcomes[0].untested != nil)

@@ -23,7 +23,7 @@ final class TestHost<Services: TabServices> {
     init(
         link: Bytes = ownerLink, secretKey: PeerKey = SimulatedKeys.issuer, stored: [Bytes] = [],
         seconds: Int64 = 1_000, key: PeerKey = TestRoom.key(0), signalling: StaticString = "hub",
-        hasMedia: Bool = false, others: [[Bytes]] = []
+        hasMedia: Bool = false, others: [[Bytes]] = [], hasInbox: Bool = false
     ) {
         keys = SimulatedKeys(key: key, secretKey: secretKey)
         (self.stored, microseconds) = (stored, seconds * 1_000_000)
@@ -32,6 +32,7 @@ final class TestHost<Services: TabServices> {
             .field("key", .bytes(Bytes(key.bytes))), .field("seed", .bytes("12345678")),
             .field("stored", .list(stored.map { .bytes($0) })), .field("record", .flag(true)),
             .field("signalling", .word(signalling)), .field("media", .flag(hasMedia)),
+            .field("extended", .flag(hasInbox)),
             .field("others", .list(others.map { .list($0.map { .bytes($0) }) })),
         ]
         step([.item("start", [.object(options)])])

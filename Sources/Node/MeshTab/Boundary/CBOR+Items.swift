@@ -140,6 +140,8 @@ extension CBOR {
         return key
     }
 
+    func optionalKey() throws(Tab.Failure) -> PeerKey? { self == .null ? nil : try parsedKey() }
+
     /// A key as `mesh keys` prints it, which an address may follow after an `@`.
     @inline(never)
     func parsedKey() throws(Tab.Failure) -> PeerKey {

@@ -14,6 +14,7 @@ extension Tab {
         var effects: [ServiceEffect] = []
 
         var mayWrite: Bool { network.pass.role >= .writer }
+        var hasFoundPeers: Bool { network.hasFoundPeers }
 
         mutating func emit(_ item: CBOR) { effects.append(.emit(item)) }
 
@@ -81,11 +82,12 @@ extension Tab {
         }
 
         package static var features: Room.Features { [.messages, .services, .groupQuestions] }
-        package static var hasCiphers: Bool { true }
+        package static var isWhole: Bool { true }
 
         private var messaging: Messaging
         private var storage: Storage
         private var consensus: Consensus
+        private var storeClient: StoreClient
         /// The calls that wait until the tab has reached its peers, and the tick at which each fails.
         private var waiting: [(call: Call, deadline: Int64)] = []
 
@@ -104,6 +106,7 @@ extension Tab {
             messaging = Messaging(plan)
             storage = Storage(plan)
             consensus = Consensus(plan)
+            storeClient = StoreClient(plan)
         }
 
         /// The shared state.
@@ -128,8 +131,11 @@ extension Tab {
                 messaging.step(input, &context)
                 storage.step(input, &context)
                 consensus.step(input, &context)
+                storeClient.step(input, consensus, &context)
             }
             if !waiting.isEmpty { releaseWaitingCalls(&context) }
+            storeClient.advance(&consensus, &context)
+            storage.beginQueuedRequests(&context)
             return context.effects
         }
 
@@ -162,7 +168,9 @@ extension Tab {
         private mutating func perform(_ call: Call, _ context: inout ServiceContext) {
             do throws(Failure) {
                 if call.method.hasPrefix("raft.") {
-                    try consensus.perform(call, &context)
+                    if try !storeClient.perform(call, &context) { try consensus.perform(call, &context) }
+                } else if call.method == "storage.watch" || call.method == "storage.unwatch" {
+                    try storage.performWatch(call, &context)
                 } else if call.usesStorage {
                     try storage.perform(call, &context)
                 } else {
@@ -177,7 +185,7 @@ extension Tab {
 
 extension Tab.Call {
     var usesStorage: Bool { method.hasPrefix("dht.") || method.hasPrefix("vault.") || method == "storage.create" }
-    var readsStorage: Bool { method == "dht.get" || method == "vault.get" }
+    var readsStorage: Bool { method == "dht.get" || method == "vault.get" || method == "vault.list" }
 }
 
 extension Tab.Failure {
@@ -187,6 +195,10 @@ extension Tab.Failure {
 
     static var noReplicas: Tab.Failure {
         Tab.Failure("no-replicas", "no native node is present, and no present tab knows of a call of storage.create()")
+    }
+
+    static var readerAmongTabs: Tab.Failure {
+        Tab.Failure("forbidden", "a link that may only read can use only the DHT and vault of native nodes")
     }
 
     static var unknownMethod: Tab.Failure { Tab.Failure("unsupported", "there is no such method") }

@@ -9,8 +9,18 @@ extension Tab.Consensus {
     /// The ticks after which a call fails: 10 s.
     static var timeoutTicks: Int64 { 40 }
 
+    typealias Outcome = Result<KeyValueStore.Result, Tab.Failure>
+
+    /// Who waits for a request.
+    enum Client: Sendable {
+        case call(Int64)
+        case watch(Int64)
+        /// The writes of these two are idempotent, and so are repeated like reads.
+        case log, compaction
+    }
+
     struct Request: Sendable {
-        let call: Int64
+        let client: Client
         let operation: KeyValueStore.Operation
         /// The attempts that have not been answered; on a slow link, the reply to a read outlasts its attempt.
         var attempts: [(id: UInt64, server: NodeID)] = []
@@ -36,10 +46,16 @@ extension Tab.Consensus {
         guard Room.StoreRequest(Room.StoreRequest(id: 0, operation: operation).frame) != nil else {
             throw Tab.Failure("too-large", "a key has at most 1 KiB, and a value at most 1 MiB")
         }
-        // A read is repeated after the longest election timeout among tabs.
-        let rule: RetryRule = operation.isWrite ? .write : .read(after: .seconds(2))
+        submit(operation, for: .call(call.id), &context)
+    }
+
+    mutating func submit(_ operation: KeyValueStore.Operation, for client: Client, _ context: inout Tab.ServiceContext)
+    {
+        // A request is repeated after the longest election timeout among tabs.
+        var rule: RetryRule = .read(after: .seconds(2))
+        if case .call = client, operation.isWrite { rule = .write }
         let deadline = Self.time(tick + Self.timeoutTicks)
-        send(requests.add(Request(call: call.id, operation: operation), rule, until: deadline), &context)
+        send(requests.add(Request(client: client, operation: operation), rule, until: deadline), &context)
     }
 
     /// Creates a group, unless this tab already knows one.
@@ -69,12 +85,17 @@ extension Tab.Consensus {
     mutating func advanceRequests(_ context: inout Tab.ServiceContext) {
         let (expired, due) = requests.check(at: Self.time(tick))
         for request in expired {
-            context.emit(.error(request.content.call, timeout(mayHaveEffect: request.mayHaveEffect, context)))
+            let failure = timeout(mayHaveEffect: request.mayHaveEffect, context)
+            if case .call(let call) = request.content.client {
+                context.emit(.error(call, failure))
+            } else {
+                outcomes.append((request.content.client, .failure(failure)))
+            }
         }
         for key in due { send(key, &context) }
     }
 
-    private func timeout(mayHaveEffect: Bool, _ context: Tab.ServiceContext) -> Tab.Failure {
+    func timeout(mayHaveEffect: Bool, _ context: Tab.ServiceContext) -> Tab.Failure {
         guard !mayHaveEffect else { return Tab.Failure(Room.Failure(.outcomeUnknown)) }
         guard group != nil || isOfCluster || !servers(context).isEmpty else {
             return Tab.Failure(
@@ -89,24 +110,28 @@ extension Tab.Consensus {
             requests[key]?.content.attempts.contains { $0.id == reply.id && $0.server == server } == true
         }
         guard let key = answered, let request = requests[key]?.content else { return }
-        let call = request.call
+        if case .failure(let failure) = reply.result, failure.cause == .unavailable {
+            return requests.update(key) {
+                $0.content.attempts.removeAll { $0.id == reply.id }
+                $0.noteRejected(.noLeader)
+            }
+        }
+        requests.remove(key)
+        if case .success(.done) = reply.result, let written = KeyValueStore.Request(id: 0, request.operation).key {
+            writtenKeys.append(written)
+        }
+        guard case .call(let call) = request.client else {
+            return outcomes.append((request.client, reply.result.mapError { Tab.Failure($0) }))
+        }
         let item: CBOR
         switch reply.result {
-        case .failure(let failure):
-            guard failure.cause != .unavailable else {
-                return requests.update(key) {
-                    $0.content.attempts.removeAll { $0.id == reply.id }
-                    $0.noteRejected(.noLeader)
-                }
-            }
-            item = .error(call, Tab.Failure(failure))
+        case .failure(let failure): item = .error(call, Tab.Failure(failure))
         case .success(.value(let value)): item = .done(call, CBOR(optional: value))
         case .success(.mismatch): item = .done(call, .flag(false))
         case .success(.done):
             if case .compareAndSwap = request.operation { item = .done(call, .flag(true)) } else { item = .done(call) }
         case .success(.session), .success(.refused): item = .error(call, Tab.Failure(Room.Failure(.outcomeUnknown)))
         }
-        requests.remove(key)
         context.effects.append(.emitWhenDurable(item))
     }
 }

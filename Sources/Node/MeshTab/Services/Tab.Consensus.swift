@@ -42,6 +42,9 @@ extension Tab {
         private var lastNumber: UInt64
         var tick: Int64 = 0
         var requests: RetryTracker<Request> = RetryTracker(seed: 0)
+        /// What ``StoreClient`` has yet to take: the outcomes of its requests, and the keys that this tab has written.
+        var outcomes: [(Client, Outcome)] = []
+        var writtenKeys: [Bytes] = []
         private var reportedLeader: NodeID?
 
         init(_ plan: Plan) {

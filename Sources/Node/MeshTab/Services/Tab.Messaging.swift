@@ -16,8 +16,12 @@ extension Tab {
         private var calls: SortedMap<Broadcast.MessageID, Int64> = SortedMap()
         /// The hash of the shared state when a peer was last asked for its own.
         private var comparedHash: UInt64?
+        /// `nil` if messages are confirmed on arrival, and are not sealed; see ``Plan/extendsServices``.
+        private var inbox: Inbox?
+        private var queue: SealingQueue = SealingQueue()
 
         init(_ plan: Plan) {
+            inbox = plan.extendsServices ? Inbox() : nil
             let id = plan.node.node
             var gossipSettings = Gossip.Settings(interval: .seconds(2))
             gossipSettings.keepsDeletions = plan.keepsDeletions
@@ -40,11 +44,15 @@ extension Tab {
             case .compare(with: let peer, let hashOnly):
                 comparedHash = gossip.stateHash
                 stepGossip(.command(.reconcile(with: peer, hashOnly: hashOnly)), &context)
-            case .tick, .timer, .persisted, .call, .answer: break
+            case .tick: inbox?.advance(&context)
+            case .answer(.broadcast, let answer): queue.take(answer)
+            case .timer, .persisted, .call, .answer: break
             }
+            advanceQueue(&context)
         }
 
         mutating func perform(_ call: Call, _ context: inout ServiceContext) throws(Failure) {
+            guard call.method != "message.take" else { return try confirm(call, &context) }
             guard call.method == "send" || call.method == "state.set" else { throw .unknownMethod }
             guard context.mayWrite else { throw .readOnly }
             guard call.method == "state.set" else { return try send(call, &context) }
@@ -66,12 +74,34 @@ extension Tab {
                 payload.count <= Broadcast.Settings().maxPayloadBytes
                     || !receivers.contains(where: { $0.role == .member })
             else { throw Failure("too-large", "a message to a native node has at most 24 KiB") }
-            guard name != .null else { return stepBroadcast(.command(.broadcast(payload)), for: call.id, &context) }
+            let isSealed = call.arguments["sealed"].isTrue
+            defer { advanceQueue(&context) }
+            guard name != .null else {
+                guard !isSealed else { throw Failure("bad-argument", "a sealed message needs the option to") }
+                return queue.append(.outgoing(call, to: nil), plain: payload)
+            }
+            guard !context.network.blocked.contains(where: { CBOR($0).content == name.content }) else { throw .blocked }
             guard let receiver = receivers.first else {
                 let isPresent = context.network.peers.contains { CBOR($0.id).content == name.content }
                 throw isPresent ? Failure("unsupported", "the peer has only channels") : Failure(Room.Failure(.noRoute))
             }
-            stepBroadcast(.command(.send(payload, to: receiver.id)), for: call.id, &context)
+            guard isSealed else { return queue.append(.outgoing(call, to: receiver.id), plain: payload) }
+            guard receiver.features.contains(.sealing) else {
+                throw Failure("unsupported", "a native node or an older tab cannot open a tab's sealed message")
+            }
+            let sealing = Cryptography.Operation.seal(
+                payload, context: SealingQueue.context(from: broadcast.id), recipient: receiver.key)
+            queue.append(.outgoing(call, to: receiver.id), after: sealing, &context)
+        }
+
+        /// Sends the receipt of a message that a listener has taken.
+        private mutating func confirm(_ call: Call, _ context: inout ServiceContext) throws(Failure) {
+            if let id = Room.decode(Broadcast.MessageID.self, from: try call.arguments["receipt"].string()),
+                let (message, peer) = inbox?.take(id)?.receipt
+            {
+                context.effects.append(.send(Self.frame(.broadcast, Room.encode(message)), to: peer))
+            }
+            context.emit(.done(call.id))
         }
 
         private mutating func updatePeers(new: [NodeID], _ context: inout ServiceContext) {
@@ -104,7 +134,7 @@ extension Tab {
                 guard let message = Room.decode(Broadcast.Message.self, from: content),
                     let allowed = context.network.screened(message, from: peer)
                 else { return }
-                stepBroadcast(.receive(allowed, from: peer), &context)
+                if accepts(allowed, context) { stepBroadcast(.receive(allowed, from: peer), &context) }
             case nil: break
             }
         }
@@ -179,20 +209,82 @@ extension Tab {
 
         // MARK: - Messages
 
+        private func accepts(_ message: Broadcast.Message, _ context: ServiceContext) -> Bool {
+            switch message {
+            case .broadcast(let envelope): !context.network.blocked.contains(envelope.id.origin)
+            case .direct(let envelope, _, _):
+                !context.network.blocked.contains(envelope.id.origin) && inbox?.isFull != true
+            case .receipt: true
+            }
+        }
+
+        /// Sends and delivers the messages that wait for no cryptography.
+        private mutating func advanceQueue(_ context: inout ServiceContext) {
+            while let entry = queue.next() {
+                switch (entry.message, try? entry.payload?.get()) {
+                case (.outgoing(let call, let receiver), let bytes?):
+                    let payload = entry.isSealed ? Bytes(SealingQueue.prefix.storage + bytes.slice) : bytes
+                    let command = receiver.map { Broadcast.Command.send(payload, to: $0) } ?? .broadcast(payload)
+                    stepBroadcast(.command(command), for: call, &context)
+                case (.outgoing(let call, _), nil): context.emit(.error(call.id, .cryptography))
+                case (.incoming(let id, let isDirect), let bytes?):
+                    guard !context.network.blocked.contains(id.origin), !isDirect || inbox?.isWaiting(id) != false
+                    else { continue }
+                    context.emit(event(id, bytes, isDirect: isDirect, isSealed: entry.isSealed))
+                case (.incoming(let id, _), nil):
+                    context.emit(Failure("ignored", "a sealed message cannot be opened").problem(with: id.origin))
+                }
+            }
+        }
+
+        private func event(_ id: Broadcast.MessageID, _ data: Bytes, isDirect: Bool, isSealed: Bool) -> CBOR {
+            var members: [CBOR.Field] = [
+                .field("from", CBOR(id.origin)), .field("data", .bytes(data)), .field("direct", .flag(isDirect)),
+            ]
+            if inbox != nil {
+                members += [.field("id", CBOR(id)), .field("sealed", .flag(isSealed))]
+                if isDirect { members.append(.field("receipt", .bytes(Room.encode(id)))) }
+            }
+            return .event("message", .object(members))
+        }
+
+        private mutating func enqueue(_ envelope: Broadcast.Envelope, isDirect: Bool, _ context: inout ServiceContext) {
+            let payload = envelope.payload
+            guard inbox != nil else {
+                return context.emit(event(envelope.id, payload, isDirect: isDirect, isSealed: false))
+            }
+            if isDirect { inbox?.add(envelope) }
+            let message = SealingQueue.Message.incoming(envelope.id, isDirect: isDirect)
+            // Only the first hop proves the origin.
+            guard isDirect, envelope.hops == 1, payload.hasPrefix(SealingQueue.prefix) else {
+                return queue.append(message, plain: payload)
+            }
+            let sealed = payload.part(SealingQueue.prefix.count..<payload.count)
+            queue.append(
+                message, after: .open(sealed, context: SealingQueue.context(from: envelope.id.origin)), &context)
+        }
+
         private mutating func stepBroadcast(
-            _ input: Input<Broadcast.Node>, for call: Int64 = 0, _ context: inout ServiceContext
+            _ input: Input<Broadcast.Node>, for sending: Call? = nil, _ context: inout ServiceContext
         ) {
+            let call = sending?.id ?? 0
             var isSent = false
             for effect in Tab.effects(of: &broadcast, input, at: context.now) {
                 switch effect {
                 case .send(let message, to: let peer):
-                    guard isOwn(message, to: peer) else { continue }
+                    guard isOwn(message, to: peer), inbox?.withholds(message, to: peer) != true,
+                        !context.network.blocked.contains(peer)
+                    else { continue }
                     context.effects.append(.send(Self.frame(.broadcast, Room.encode(message)), to: peer))
                 case .setTimer(let timer, at: let time):
                     context.effects.append(.setTimer(.broadcast, UInt16(timer.rawValue), at: time))
                 case .cancelTimer(let timer): context.effects.append(.cancelTimer(.broadcast, UInt16(timer.rawValue)))
                 case .persist: break
-                case .output(.sent): isSent = true
+                case .output(.sent(let id, _)), .output(.sentDirect(let id, _, _)):
+                    if case .output(.sent) = effect { isSent = true } else { calls[id] = call }
+                    if sending?.arguments["identify"].isTrue == true {
+                        context.emit(.item("sent", [.integer(call), CBOR(id)]))
+                    }
                 case .output(let output): report(output, for: call, &context)
                 }
             }
@@ -208,24 +300,20 @@ extension Tab {
         }
 
         private mutating func report(_ output: Broadcast.Output, for call: Int64, _ context: inout ServiceContext) {
-            func message(_ envelope: Broadcast.Envelope, isDirect: Bool) -> CBOR {
-                let members: [CBOR.Field] = [
-                    .field("from", CBOR(envelope.id.origin)), .field("data", .bytes(envelope.payload)),
-                    .field("direct", .flag(isDirect)),
-                ]
-                return .event("message", .object(members))
-            }
             switch output {
-            case .sentDirect(let id, _, _): calls[id] = call
-            case .delivered(let envelope): context.emit(message(envelope, isDirect: false))
-            case .received(let envelope): context.emit(message(envelope, isDirect: true))
+            case .delivered(let envelope): enqueue(envelope, isDirect: false, &context)
+            case .received(let envelope): enqueue(envelope, isDirect: true, &context)
             case .confirmed(let id, _): if let call = calls.removeValue(forKey: id) { context.emit(.done(call)) }
             case .undeliverable(let id, _):
                 guard let call = calls.removeValue(forKey: id) else { return }
-                context.emit(.error(call, Failure("undeliverable", "the peer has not confirmed the message")))
+                let text: StaticString =
+                    inbox == nil
+                    ? "the peer has not confirmed the message"
+                    : "the peer has not confirmed the message; it is away, or has no listener for it"
+                context.emit(.error(call, Failure("undeliverable", text)))
             case .rejected(.tooLong): context.emit(.error(call, Failure("too-large", "a message has at most 1 MiB")))
             case .rejected(.busy): context.emit(.error(call, Failure("crowded", "too many messages are unconfirmed")))
-            case .sent, .ended, .ignored: break
+            case .sent, .sentDirect, .ended, .ignored: break
             }
         }
     }

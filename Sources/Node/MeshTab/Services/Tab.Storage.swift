@@ -24,11 +24,17 @@ extension Tab {
         private var members: [KeyedNode]?
         /// The calls that read from the vault.
         private var reads: [Int64] = []
+        var watches: [Watch] = []
+        private var listings: [VaultListing] = []
+        /// The requests of listings, which begin in a loop, because each may end at once and lead to the next.
+        private var queued: [(call: Int64, request: Vault.Request)] = []
         private var profileReads: ProfileReads = ProfileReads()
         /// Whether the vault knows the members; it syncs with them, which a room that never uses it is spared.
         private var isVaultActive: Bool = false
+        private let listsForClients: Bool
 
         init(_ plan: Plan) {
+            listsForClients = plan.extendsServices
             dht = HostedService(DHT.Node(plan.node, random: plan.random))
             var settings = Vault.Settings()
             settings.syncInterval = .seconds(10)
@@ -52,10 +58,11 @@ extension Tab {
             case .answer(.vault, let answer): stepVault(.command(.answer(answer)), &context)
             case .answer(.profile, let answer):
                 guard let (call, outcome) = profileReads.take(answer, &context) else { return }
-                context.effects.append(.emitWhenDurable(reply(to: call, outcome)))
+                finish(call, outcome, &context)
             case .peers(let new): replicas.greet(new, &context)
             case .frame(let frame, let peer): if peer != context.network.id { receive(frame, from: peer, &context) }
-            case .tick, .timer, .persisted, .call, .compare, .answer: break
+            case .tick: advanceWatches(&context)
+            case .timer, .persisted, .call, .compare, .answer: break
             }
         }
 
@@ -108,6 +115,9 @@ extension Tab {
                 stepDHT(.receive(message, from: peer), &context)
             } else if let message = Room.decode(Vault.Message.self, from: body) {
                 activateVault(&context)
+                if case .list = message, !listsForClients, members?.contains(where: { $0.node == peer }) != true {
+                    return
+                }
                 stepVault(.receive(message, from: peer), &context)
             }
         }
@@ -131,9 +141,7 @@ extension Tab {
 
         mutating func perform(_ call: Call, _ context: inout ServiceContext) throws(Failure) {
             let (arguments, id) = (call.arguments, UInt64(bitPattern: call.id))
-            guard context.mayWrite || replicas.set == .cluster && call.readsStorage else {
-                throw Failure("forbidden", "a link that may only read can use only the DHT and vault of native nodes")
-            }
+            guard context.mayWrite || replicas.set == .cluster && call.readsStorage else { throw .readerAmongTabs }
             switch call.method {
             case "storage.create":
                 try replicas.create(call, id: newSetID, &context)
@@ -147,22 +155,50 @@ extension Tab {
                     write.timeToLive = .milliseconds(min(max(try arguments["ttl"].integer(), 0), 1 << 40))
                 }
                 stepDHT(.command(.application(.write(id: id, write, timeout: Self.timeout))), &context)
+            case "vault.list":
+                let owner = try arguments["owner"].optionalKey()
+                listings.append(VaultListing(call: call.id, owner: owner, prefix: try arguments["prefix"].string()))
+                begin(Vault.Request(.list, owner: owner), for: call.id, as: nil, &context)
             case _:
-                var request = try Self.vaultRequest(call)
-                if request.kind == .get, arguments["reader"] != .null {
-                    profileReads.begin(call.id, as: try arguments["reader"].parsedKey())
-                    request.kind = .export
-                }
+                let request = try Self.vaultRequest(call)
+                let reader = request.kind == .get ? try arguments["reader"].optionalKey() : nil
                 if !request.kind.isWrite { reads.append(call.id) }
-                activateVault(&context)
-                stepVault(.command(.application(.request(id, request))), &context)
+                begin(request, for: call.id, as: reader, &context)
             }
+        }
+
+        /// - Parameter reader: Another key of the profile, with which a read opens the object.
+        mutating func begin(
+            _ request: Vault.Request, for call: Int64, as reader: PeerKey?, _ context: inout ServiceContext
+        ) {
+            var request = request
+            if let reader {
+                profileReads.begin(call, as: reader)
+                request.kind = .export
+            }
+            activateVault(&context)
+            stepVault(.command(.application(.request(UInt64(bitPattern: call), request))), &context)
+        }
+
+        mutating func beginQueuedRequests(_ context: inout ServiceContext) {
+            while let (call, request) = queued.popLast() { begin(request, for: call, as: nil, &context) }
+        }
+
+        private mutating func finish(_ call: Int64, _ outcome: Vault.Outcome, _ context: inout ServiceContext) {
+            if let index = watchIndex(UInt64(bitPattern: call)) { return finishPoll(index, outcome, &context) }
+            guard let index = listings.firstIndex(where: { $0.call == call }) else {
+                return context.effects.append(.emitWhenDurable(reply(to: call, outcome)))
+            }
+            for request in listings[index].take(outcome) { queued.append((call, request)) }
+            guard let reply = listings[index].reply else { return }
+            listings.remove(at: index)
+            context.effects.append(.emitWhenDurable(reply))
         }
 
         private static func vaultRequest(_ call: Call) throws(Failure) -> Vault.Request {
             let arguments = call.arguments
             var request = Vault.Request(.get, try arguments["name"].string())
-            if arguments["owner"] != .null { request.owner = try arguments["owner"].parsedKey() }
+            request.owner = try arguments["owner"].optionalKey()
             switch call.method {
             case "vault.get": break
             case "vault.put": (request.kind, request.value) = (.put, try arguments["value"].string())
@@ -204,10 +240,15 @@ extension Tab {
             return nil
         }
 
-        private mutating func stepDHT(_ input: Input<HostedService<DHT.Node>>, _ context: inout ServiceContext) {
+        mutating func stepDHT(_ input: Input<HostedService<DHT.Node>>, _ context: inout ServiceContext) {
             for effect in Tab.effects(of: &dht, input, at: context.now) {
-                if case .done(let id, let outcome)? = perform(effect, of: .dht, timerCode: { $0.code }, &context) {
+                let output = perform(effect, of: .dht, timerCode: { $0.code }, &context)
+                if case .done(let id, let outcome)? = output {
                     context.effects.append(.emitWhenDurable(reply(to: Int64(bitPattern: id), outcome)))
+                } else if case .changed(let id, let record)? = output, let index = watchIndex(id) {
+                    watches[index].watcher.report(record?.value, &context)
+                } else if case .interrupted(let id, let failure)? = output, let index = watchIndex(id) {
+                    watches[index].watcher.interrupt(Failure(failure), &context)
                 }
             }
         }
@@ -216,12 +257,7 @@ extension Tab {
             switch outcome {
             case .found(let record): .done(call, CBOR(optional: record.value))
             case .missing, .stored, .closest, .gathered: .done(call)
-            case .failed(.invalid(let reason)): .error(call, Failure("bad-argument", explained: reason))
-            case .failed(let failure):
-                .error(
-                    call,
-                    Failure(
-                        Room.Failure(failure.isDefinite ? .unavailable : .outcomeUnknown, Bytes(failure.description))))
+            case .failed(let failure): .error(call, Failure(failure))
             }
         }
 
@@ -230,7 +266,7 @@ extension Tab {
                 switch perform(effect, of: .vault, timerCode: { $0.code }, &context) {
                 case .completed(let id, let outcome)?:
                     guard let outcome = profileReads.finish(Int64(bitPattern: id), outcome, &context) else { continue }
-                    context.effects.append(.emitWhenDurable(reply(to: Int64(bitPattern: id), outcome)))
+                    finish(Int64(bitPattern: id), outcome, &context)
                 case .forgery(let peer)?:
                     context.emit(Failure("ignored", "the vault has ignored a forged object").problem(with: peer))
                 case .cryptography?, nil: break
@@ -245,8 +281,20 @@ extension Tab {
             case .success(let success): return .done(call, isRead ? .bytes(success.value) : .null)
             case .failure(let failure):
                 guard !isRead || failure.reason != .notFound else { return .done(call) }
-                return .error(call, Failure(failure.code, explained: Bytes(failure.description)))
+                return .error(call, Failure(failure))
             }
+        }
+    }
+}
+
+extension Tab.Failure {
+    init(_ failure: Vault.Failure) { self.init(failure.code, explained: Bytes(failure.description)) }
+
+    init(_ failure: DHT.Failure) {
+        if case .invalid(let reason) = failure {
+            self.init("bad-argument", explained: reason)
+        } else {
+            self.init(Room.Failure(failure.isDefinite ? .unavailable : .outcomeUnknown, Bytes(failure.description)))
         }
     }
 }

@@ -7,8 +7,8 @@ package protocol TabServices: Sendable {
     associatedtype Stable: StableState where Stable.Record == Bytes
 
     static var features: Room.Features { get }
-    /// Whether the services ask for cryptography; otherwise the linker drops that code.
-    static var hasCiphers: Bool { get }
+    /// Whether this is the whole build; otherwise the linker drops the node's code for ciphers and for blocking.
+    static var isWhole: Bool { get }
 
     /// Whether all records of a state could be decoded.
     static func isReadable(_ stable: Stable) -> Bool
@@ -72,7 +72,7 @@ extension Tab {
     /// The services of the build that has only channels.
     package struct NoServices: TabServices {
         package static var features: Room.Features { [] }
-        package static var hasCiphers: Bool { false }
+        package static var isWhole: Bool { false }
 
         package static func isReadable(_ stable: EveryRecord<Bytes>) -> Bool { true }
 

@@ -33,6 +33,8 @@ extension Room {
         var links: SortedMap<NodeID, UInt32> = SortedMap()
         /// The peers that this node wants a link with.
         var targets: SortedMap<NodeID, Target> = SortedMap()
+        /// The peers that this node neither dials nor answers; none of them is a target.
+        package internal(set) var blocked: [NodeID] = []
 
         /// The other peers whose passes were verified.
         var members: InPlaceMap<NodeID, Member> = InPlaceMap()

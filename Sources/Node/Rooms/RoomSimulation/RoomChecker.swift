@@ -32,9 +32,12 @@ package struct RoomChecker: Checker {
     package static var media: Property {
         Property("room-media", "after a fault-free period every link has negotiated the latest tracks")
     }
+    package static var log: Property {
+        Property("room-log", "all tabs apply one sequence of commands, which has each confirmed command exactly once")
+    }
 
     package static var conditionalProperties: [Property] { properties }
-    package static var properties: [Property] { [admission, rights, messages, offers] }
+    package static var properties: [Property] { [admission, rights, messages, offers, log] }
     package static var eventualProperties: [Property] { [connected, convergence, delivery, media] }
     package static var settlingTime: Interval { .seconds(10) }
 
@@ -51,6 +54,7 @@ package struct RoomChecker: Checker {
     private var lastDisturbance: Instant = .zero
     private var sent: SortedMap<UInt64, Message> = SortedMap()
     private var stored: SortedMap<UInt64, Evidence> = SortedMap()
+    private var commands: CommandHistory = CommandHistory()
     private var settings: Machine.Settings = Machine.Settings()
     private var nodes: [NodeID] = []
     private var hasCalmMessage: Bool = false
@@ -88,6 +92,9 @@ package struct RoomChecker: Checker {
                 )
             // An outsider's attempts keep failing.
             case .disturbed: if standing(of: node) != .outsider { disturb(at: simulation.now) }
+            case .applied, .proposed:
+                guard let text = commands.objection(to: output, at: node) else { continue }
+                report(Violation(Self.log, text, evidence: [context.evidence("reports it")]))
             case .reply: break
             }
         }
@@ -177,6 +184,10 @@ package struct RoomChecker: Checker {
         let model = first.application
         for tab in tabs {
             let shown = tab.application
+            if let index = shown.machine?.index, index != commands.count {
+                return Violation(
+                    Self.convergence, "\(tab.id) has applied \(index) of \(commands.count) commands", evidence: [])
+            }
             let isEqual = shown.log == model.log && shown.text == model.text && shown.state == model.state
             let isSuperset =
                 model.log.allSatisfy { shown.log.contains($0) }
@@ -209,6 +220,7 @@ package struct RoomChecker: Checker {
         switch property {
         case Self.messages: operations.contains("send")
         case Self.offers: operations.contains("media")
+        case Self.log: operations.contains("propose")
         case _: false
         }
     }
@@ -221,6 +233,7 @@ package struct RoomChecker: Checker {
             (Self.offers, hasTracks, "no tab changed its tracks", "add \"media\" to the workload's mix"),
             (Self.media, hasTracks, "no tab changed its tracks", "add \"media\" to the workload's mix"),
             (Self.convergence, !stored.isEmpty, "no write was confirmed", "add \"edit\" to the workload's mix"),
+            (Self.log, commands.isShared, "no two tabs applied a command", "add \"propose\" to the workload's mix"),
             (Self.delivery, hasCalmMessage, "no message was sent in a calm period", "let the clients run for longer"),
         ]
         for (tested, isTested, reason, advice) in cases where tested == property && !isTested {

@@ -32,8 +32,15 @@ extension ScenarioGenerator {
         let lastOperation = faultEnd + 32_000
         recoveryTime = 43_000
         network.append("latency uniform 100us..\(chooser.one(of: ["1ms", "10ms", "50ms"], "latency"))")
-        let mix = "edit 25% set 15% send 15% broadcast 15% dht 10% vault 5% media 15%"
-        workloads.append("workload room\n  clients \(nodes)  rate 3/s  until \(lastOperation)ms  mix \(mix)\n")
+        cluster.append("room inbox on")
+        var mix = "edit 25% set 15% send 15% broadcast 15% dht 10% vault 5% media 15%"
+        var rate = 3
+        if chooser.chance(50, "proposes") {
+            mix = "edit 12% set 8% send 8% broadcast 7% dht 5% vault 3% media 7% propose 50%"
+            rate = 6
+            expect.append("always room-log")
+        }
+        workloads.append("workload room\n  clients \(nodes)  rate \(rate)/s  until \(lastOperation)ms  mix \(mix)\n")
         if chooser.chance(50, "uses Raft") {
             workloads.append("workload kv\n  clients 3  rate 4/s  until \(lastOperation)ms\n")
             expect.append("always linearizable")

@@ -9,13 +9,13 @@ extension SimulatedTab {
     /// An operation of the workload.
     package enum Command: Traceable, FieldListable {
         /// The operations of `workload room`.
-        package enum Kind: UInt8, Tagged { case edit, set, send, broadcast, dht, vault, media }
+        package enum Kind: UInt8, Tagged { case edit, set, send, broadcast, dht, vault, media, propose = 8 }
 
         case operation(Kind, number: UInt64, bits: UInt64)
         case request(KeyValueStore.Request)
 
         package static var kinds: [StaticString] {
-            ["edit", "set", "send", "broadcast", "dht", "vault", "media", "raft"]
+            ["edit", "set", "send", "broadcast", "dht", "vault", "media", "raft", "propose"]
         }
 
         package func list<Sink: FieldSink>(into sink: inout Sink) {
@@ -39,9 +39,13 @@ extension SimulatedTab {
         /// A link or an attempt has failed, or a peer has left.
         case disturbed
         case reply(KeyValueStore.Reply)
+        /// The application has applied the command at an index, or without one has restored a snapshot.
+        case applied(UInt64?, index: UInt64, state: UInt64)
+        /// A proposal was confirmed, or has failed with an error which says that it had no effect.
+        case proposed(UInt64, isApplied: Bool)
 
         package static var kinds: [StaticString] {
-            ["stored", "sent", "arrived", "saw", "joined", "disturbed", "reply"]
+            ["stored", "sent", "arrived", "saw", "joined", "disturbed", "reply", "applied", "proposed"]
         }
 
         package func list<Sink: FieldSink>(into sink: inout Sink) {
@@ -53,6 +57,8 @@ extension SimulatedTab {
             case .joined(let node): sink.tag(4, node)
             case .disturbed: sink.tag(5)
             case .reply(let reply): sink.tag(6, reply)
+            case .applied(let number, let index, let state): sink.tag(7, number, index, state)
+            case .proposed(let number, let isApplied): sink.tag(8, number, isApplied)
             }
         }
     }
@@ -92,6 +98,7 @@ extension SimulatedTab {
             case grant(Token, to: NodeID)
             case announce(Token, to: NodeID)
             case compare(Token)
+            case propose(Token)
             case reply(KeyValueStore.Request)
         }
 
@@ -104,6 +111,9 @@ extension SimulatedTab {
         /// The peers that have joined and not left.
         var peers: [NodeID] = []
         var forwardedCount: Int = 0
+        /// The state machine: the index of its last command, and a hash of all of them; `nil` until the tab proposes.
+        var machine: (index: UInt64, state: UInt64)?
+        var restoreCount: Int = 0
     }
 
     private func node(_ name: CBOR) -> NodeID? { nodes.first { CBOR(settings.id(of: $0)) == name } }
@@ -151,6 +161,7 @@ extension SimulatedTab {
             call("dht.put", [.field("key", value), .field("value", value)], then: .announce(token, to: receiver))
         case .vault:
             call("vault.put", [.field("name", value), .field("value", value)], then: .grant(token, to: receiver))
+        case .propose: propose(token)
         case .media:
             adapters.changeTracks()
             if settings.defect == .hidesTracks { adapters.items = [] }
@@ -163,7 +174,43 @@ extension SimulatedTab {
         // Some messages need several pieces.
         let padding = [UInt8](repeating: 0, count: token.number % 16 == 0 ? 40_000 : 0)
         let data = CBOR.bytes(Bytes(token.bytes.storage + padding))
-        call("send", [.field("data", data), .field("to", CBOR(receiver.map { settings.id(of: $0) }))])
+        let isSealed = settings.hasInbox && receiver != nil && token.number % 2 == 0
+        let name = CBOR(receiver.map { settings.id(of: $0) })
+        call("send", [.field("data", data), .field("to", name), .field("sealed", .flag(isSealed))])
+    }
+
+    private mutating func propose(_ token: Token) {
+        if application.machine == nil {
+            application.machine = (0, 0)
+            call("raft.follow", [])
+        }
+        // Every other command fills a segment, so that short runs have snapshots.
+        let padding = [UInt8](repeating: 0, count: token.number % 2 == 0 ? 2_048 : 0)
+        for _ in 0..<(settings.defect == .proposesTwice ? 2 : 1) {
+            call(
+                "raft.propose", [.field("command", .bytes(Bytes(token.bytes.storage + padding)))], then: .propose(token)
+            )
+        }
+    }
+
+    private mutating func follow(_ item: CBOR) {
+        guard var machine = application.machine else { return }
+        guard !item[at: 0].isWord("snapshot") else {
+            let state = settings.defect == .savesEmptySnapshots ? 0 : machine.state
+            return call("raft.snapshot", [.field("index", item[at: 1]), .field("state", .bytes(Room.encode(state)))])
+        }
+        let number = item[at: 0].isWord("apply") ? Token(item[at: 2])?.number : nil
+        if let number {
+            var digest = Digest()
+            digest.fields(machine.state, number)
+            machine.state = digest.value
+        } else {
+            machine.state = Room.decode(UInt64.self, from: item[at: 2].content ?? Bytes()) ?? 0
+            application.restoreCount += 1
+        }
+        machine.index = UInt64(item[at: 1].number)
+        application.machine = machine
+        outputs.append(.applied(number, index: machine.index, state: machine.state))
     }
 
     private mutating func perform(_ request: KeyValueStore.Request) {
@@ -199,7 +246,11 @@ extension SimulatedTab {
             if id == NodeID(2) { create("storage.create") }
         case "value": if case .watch(let type)? = application.calls[number] { show(value, of: type) }
         case "done": if let next = application.calls[number] { finish(number, next, value) }
+        case "watched": follow(value)
         case "error":
+            if case .propose(let token)? = application.calls[number], !value.isWord("outcome-unknown") {
+                outputs.append(.proposed(token.number, isApplied: false))
+            }
             if case .create(let method)? = application.calls[number], value.isWord("unavailable") { create(method) }
             guard case .reply(let request)? = application.calls.removeValue(forKey: number),
                 !value.isWord("outcome-unknown")
@@ -225,6 +276,7 @@ extension SimulatedTab {
         switch next {
         case .watch: return
         case .create: break
+        case .propose(let token): outputs.append(.proposed(token.number, isApplied: true))
         case .report(let token): outputs.append(.stored(token.number))
         case .grant(let token, to: let reader):
             let key = CBOR(settings.key(of: reader))
@@ -263,6 +315,7 @@ extension SimulatedTab {
             application.state[token.number] = value["value"].content
             outputs.append(.saw(author: token.author))
         case "message":
+            if value["receipt"] != .null { call("message.take", [.field("receipt", value["receipt"])]) }
             if let token = Token(value["data"]), let sender = node(value["from"]) { receive(token, from: sender) }
         case _: break
         }

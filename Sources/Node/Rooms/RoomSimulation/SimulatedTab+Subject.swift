@@ -26,7 +26,7 @@ extension SimulatedTab: Subject {
     enum Defect: Int, Sendable {
         case acceptsAnySignature = 1
         case readersMayWrite, losesRecords, everyTabCreatesRaft, passesNeverExpire
-        case repeatsMessages, offersOutOfTurn, hidesTracks
+        case repeatsMessages, offersOutOfTurn, hidesTracks, proposesTwice, savesEmptySnapshots
     }
 
     /// The settings of the `room` protocol in a scenario.
@@ -42,6 +42,8 @@ extension SimulatedTab: Subject {
         var blockedShare: Int = 0
         var fullMeshLimit: Int = Room.Network.Settings().fullMeshLimit
         var idSeed: Int = 1
+        /// Whether the application confirms direct messages, and seals half of them.
+        var hasInbox: Bool = false
         private var defectNumber: Int = 0
 
         package init() {}
@@ -55,6 +57,7 @@ extension SimulatedTab: Subject {
             list.add("full-mesh", &fullMeshLimit)
             list.add("id-seed", &idSeed)
             list.add("defect", &defectNumber)
+            list.add("inbox", &hasInbox)
             if min(outsiderCount, readerCount, visitorCount, idSeed) < 0 { list.reject("a count cannot be negative") }
             if !(0...100).contains(blockedShare) { list.reject("blocked-pairs is a percentage from 0 to 100") }
             if !(2...48).contains(fullMeshLimit) { list.reject("full-mesh must be from 2 to 48") }
@@ -101,10 +104,10 @@ extension SimulatedTab: Subject {
         SimulatedTab(id: plan.id, nodes: plan.nodes, settings: plan.settings, random: plan.random)
     }
 
-    package static var operations: [StaticString] { Array(Command.kinds.dropLast()) }
+    package static var operations: [StaticString] { Command.kinds.filter { Bytes(stringLiteral: $0) != "raft" } }
 
     package static func command(for operation: CustomOperation) -> Command? {
-        operations.firstIndex { Bytes(stringLiteral: $0) == operation.name }
+        Command.kinds.firstIndex { Bytes(stringLiteral: $0) == operation.name }
             .flatMap { Command.Kind(rawValue: UInt8($0)) }
             .map { .operation($0, number: operation.number, bits: operation.bits) }
     }
@@ -116,7 +119,8 @@ extension SimulatedTab: Subject {
         switch output {
         case .reply(let reply): reply
         case .stored(let number), .arrived(let number, _): KeyValueStore.Reply(to: number, .done)
-        case .sent, .saw, .joined, .disturbed: nil
+        case .proposed(let number, let isApplied): isApplied ? KeyValueStore.Reply(to: number, .done) : nil
+        case .sent, .saw, .joined, .disturbed, .applied: nil
         }
     }
 
@@ -134,6 +138,7 @@ extension SimulatedTab: Subject {
         return [
             Fact("peers", application.peers.count), Fact("forwarded", application.forwardedCount),
             Fact("entries", application.log.count), Fact("keys", application.state.count),
+            Fact("commands", Int(application.machine?.index ?? 0)), Fact("restores", application.restoreCount),
             Fact("voters", machine.tab?.services.raft?.configuration.voters.count ?? 0),
         ]
     }

@@ -61,6 +61,7 @@ package struct SimulatedTab: StateMachine {
         var plan = Tab.Plan(
             pass: pass, invitation: pass, link: RoomLink(page: "http://hub/", room: "room"), random: random)
         (plan.hasMedia, plan.settings.fullMeshLimit) = (true, settings.fullMeshLimit)
+        plan.extendsServices = settings.hasInbox
         tab = Node(plan)
     }
 

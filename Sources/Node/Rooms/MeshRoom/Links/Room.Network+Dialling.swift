@@ -1,4 +1,4 @@
-import MeshCore
+package import MeshCore
 import MeshCryptography
 import MeshSignalling
 
@@ -19,8 +19,22 @@ extension Room.Network {
 
     mutating func want(_ key: PeerKey) {
         let peer = Room.id(of: key)
-        guard peer != id, !targets.contains(peer), targets.count < Self.memberLimit else { return }
+        guard peer != id, !blocked.contains(peer), !targets.contains(peer), targets.count < Self.memberLimit else {
+            return
+        }
         targets[peer] = Target(key: key, due: tick + offerDelay(to: peer))
+    }
+
+    /// Refuses new connections with a peer; the owner ends those that exist.
+    package mutating func block(_ peer: NodeID) {
+        blocked.append(peer)
+        targets[peer] = nil
+    }
+
+    /// Allows connections with a peer again, from the next input on.
+    package mutating func unblock(_ peer: NodeID) {
+        blocked.removeAll { $0 == peer }
+        if let member = members[peer] { want(member.profile.pass.holder) } else { stepHub(.discover) }
     }
 
     mutating func handleIntroduction(to key: PeerKey) {
@@ -113,7 +127,7 @@ extension Room.Network {
     }
 
     private mutating func open(_ connection: Room.Connection, _ action: ConnectionAction) {
-        guard connections.count - links.count < settings.linkLimit else { return }
+        guard connections.count - links.count < settings.linkLimit, !blocked.contains(connection.peer) else { return }
         lastConnection += 1
         connections[lastConnection] = connection
         outputs += [.connection(lastConnection, .create(peer: connection.peer)), .connection(lastConnection, action)]

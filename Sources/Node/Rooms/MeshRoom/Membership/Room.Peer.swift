@@ -18,6 +18,8 @@ extension Room {
         package static var media: Features { Features(rawValue: 8) }
         /// It says on request which Raft group it has; tabs of commit 544575bd only announce that.
         package static var groupQuestions: Features { Features(rawValue: 16) }
+        /// It opens the sealed messages of tabs.
+        package static var sealing: Features { Features(rawValue: 32) }
     }
 
     /// The other end of a link.
