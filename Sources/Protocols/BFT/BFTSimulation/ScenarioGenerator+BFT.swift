@@ -9,6 +9,8 @@ extension BFTSubject {
         var generator = ScenarioGenerator(seed: seed)
         if !generator.hasRealSettings, generator.chooser.chance(10, "narrow links") {
             generator.generateBFTTransfer()
+        } else if !generator.hasRealSettings, generator.chooser.chance(20, "returning voters") {
+            generator.generateBFTCatchUp()
         } else {
             generator.generateBFT()
         }
@@ -85,6 +87,31 @@ extension ScenarioGenerator {
             }
         }
         expect += ["always bft-safety", "always bft-progress", "always bft-silence"]
+    }
+
+    /// Generates honest voters that miss checkpoints in turn, and a Byzantine one that misbehaves as each returns.
+    ///
+    /// If it misbehaved during the absence too, the others would have no quorum, and nobody would fall behind.
+    fileprivate mutating func generateBFTCatchUp() {
+        nodes = 4
+        begin("Byzantine consensus", running: "bft")
+        title = "Byzantine consensus with returning voters"
+        let chunkBytes: Int64 = chooser.one(of: [1_024, 65_536] as [Int64], "chunk")
+        cluster.append("bft view-timeout 60ms  checkpoint 1024  chunk \(chunkBytes)")
+        network.append("latency uniform 1ms..5ms")
+        faultEnd = 0
+        for round in 0..<chooser.number(6, 12, "absences") {
+            let absence: Int64 = chooser.number(400, 800, "absence \(round)")
+            let fault: String = chooser.one(of: ["mutates", "mutates", "withholds", "replays"], "server \(round)")
+            timeline.append("at \(faultEnd)ms  crash n\(round % 3 + 1) for \(absence)ms")
+            timeline.append("at \(faultEnd + absence)ms  fault \"\(fault)\" on n4 for 300ms")
+            faultEnd += absence + 300
+        }
+        recoveryTime = BFTChecker.settlingTime.nanoseconds / 1_000_000 + 3_000
+        workloads.append(
+            "workload kv\n  clients 4  rate 30/s  keys 3  values 512B  on n1..n3  until \(faultEnd)ms\n"
+                + "  mix put 80% get 20%\n")
+        expect += ["always bft-safety", "always linearizable", "always bft-progress", "always bft-silence"]
     }
 
     private mutating func generateBFTFaults() {
