@@ -46,7 +46,7 @@ extension Rule {
     static let standardProtocolFiles = Rule(
         name: "standard protocol files",
         advice: "define each protocol's settings, messages, timers, commands and outputs in files with these names",
-        scope: Scope { $0.path.hasPrefix("Sources/MeshCore/") },
+        scope: Scope { $0.path.hasPrefix("Sources/MeshCore/") && !$0.path.contains("/Collections/") },
         rejects: [Snippet("Sources/MeshCore/A/A.Node.swift", "extension A { struct Node {} }")],
         accepts: [Snippet("Sources/MeshCore/A/A.swift", "enum A {}")]
     ) { files in

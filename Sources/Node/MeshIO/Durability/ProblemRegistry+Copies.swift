@@ -73,6 +73,7 @@ extension Refill {
 
     fileprivate static func text(waitingFor peers: [NodeID]) -> String {
         "this node waits for \(CopyCount.list(peers)), which may hold data that it lacks; start, upgrade or remove "
-            + "each, or do without it: \"mesh sync FOLDER --without \(peers.map(\.description).joined(separator: ","))\""
+            + "each, or do without it: "
+            + "\"mesh sync FOLDER --without \(peers.map(\.description).joined(separator: ","))\""
     }
 }

@@ -23,7 +23,7 @@ package struct FolderStamp: Sendable {
     ///
     /// - Parameters:
     ///   - current: The stamp that the file would get now.
-    ///   - changed: The time in seconds at which the file's inode was created or last changed, which no copy can preserve.
+    ///   - changed: When the file's inode was created or last changed, in seconds; no copy can preserve that.
     func doubt(current: FolderStamp, changed: Int64) -> Doubt? {
         let written = Int64(clamping: seconds)
         if current.inode != inode || changed - Self.writeLimit > written { return .copied }

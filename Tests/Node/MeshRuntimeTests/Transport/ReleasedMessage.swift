@@ -109,7 +109,7 @@ struct ReleasedMessage {
         var offer = Offer(run: 300)
         for kind in [.gossip, .channels, .dht, .vault] as [DataKind] {
             let holding = Holding(id: Bytes(kind.name), version: "version", replicas: [NodeID(1)], wantedCopies: 1)
-            offer.add([holding], of: kind, for: NodeID(1))
+            offer.add([holding], of: kind, for: NodeID(1), in: ClusterView(of: NodeID(2), members: [], running: []))
         }
         return offer
     }
