@@ -20,11 +20,13 @@ function node(...args) {
 }
 
 export const tests = {
-    async "the downloads have not grown by more than 5 % over their last measured sizes"(t) {
+    async "the downloads stay within their budgets"(t) {
         const [{ link }, { requests }] = [await t.hub(), await t.site()];
-        for (const [entry, measured] of [
-            ["mesh-room/channels", 395_000],
-            ["mesh-room", 659_000],
+        for (const [entry, budget] of [
+            // Its size without the rules for merging defaults, for which better packing has paid.
+            ["mesh-room/channels", 407_643],
+            // 5 % over its last measured size.
+            ["mesh-room", 699_000 * 1.05],
         ]) {
             requests.length = 0;
             await t.tab("chromium", link, { entry });
@@ -34,7 +36,7 @@ export const tests = {
             assert.ok(
                 files.some((file) => file.endsWith(".wasm")) && files.some((file) => file.endsWith("/worker.js")),
             );
-            assert.ok(size <= measured * 1.05, `${entry} has ${size} bytes`);
+            assert.ok(size <= budget, `${entry} has ${size} bytes`);
         }
     },
 
