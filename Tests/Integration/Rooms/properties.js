@@ -1,4 +1,4 @@
-// Runs the seeds of sizes.js or costs.js, with all nodes in this process and without a hub.
+// Runs the seeds of idioms.js, sizes.js or costs.js, with all nodes in this process and without a hub.
 //
 //   node properties.js KIND FOLDER FIRST LAST
 import { RTCPeerConnection } from "./stand-ins.js";
@@ -14,9 +14,9 @@ process.on("unhandledRejection", (error) => fail(error));
 for (let seed = Number(first); seed <= Number(last); seed++) {
     const [rooms, steps, counts] = [[], [], {}];
     const note = (name, count = 1) => (counts[name] = (counts[name] ?? 0) + count);
-    const join = async (profile) => {
+    const join = async (profile, { join: joinRoom } = library) => {
         const options = { folder: `${folder}/${profile}`, signalling: "manual", RTCPeerConnection };
-        rooms.push(await library.join(`http://localhost/#room=${kind}${seed}&secret=${"0".repeat(64)}`, options));
+        rooms.push(await joinRoom(`http://localhost/#room=${kind}${seed}&secret=${"0".repeat(64)}`, options));
         return rooms.at(-1);
     };
     const failure = await new Promise((resolve) => run(seed, { join, steps, note }).then(resolve, (fail = resolve)));

@@ -58,6 +58,11 @@ export function setDown(value) {
     for (const connection of connections) connection.resume();
 }
 
+/** Ends all links of this process, as both sides notice at once. */
+export function dropLinks() {
+    for (const connection of connections) connection.drop();
+}
+
 export class RTCPeerConnection {
     #id = randomBytes(32);
     #channels = [];
@@ -134,7 +139,10 @@ export class RTCPeerConnection {
             this.#incoming = this.#incoming.subarray(4 + data.length);
             this.#channels[header & 1].onmessage?.({ data });
         }
-        if (!this.#socket.destroyed) return;
+        if (this.#socket.destroyed) this.drop();
+    }
+
+    drop() {
         this.close();
         for (const channel of this.#channels) channel.onclose?.();
     }

@@ -1,0 +1,190 @@
+// The features of a generated page, each written in one of the ways in which people write it.
+//
+// A feature shows items, `{ name, note }`. Its `open` runs at each start of the page, and returns `read` and what the
+// user can do. `isOneValue` says that any two concurrent writes may compete, and not only those to one item.
+
+export const SAMPLE = { name: "sample", note: "default" };
+const copy = (value) => JSON.parse(JSON.stringify(value));
+const byName = (items) => Object.fromEntries(items.map((item) => [item.name, item]));
+const moved = (items, from, to) => (items.splice(to, 0, ...items.splice(from, 1)), items);
+
+const DEFAULTS = {
+    "??=": (parent, key, value) => (parent[key] ??= value),
+    "||": (parent, key, value) => (parent[key] = parent[key] || value),
+    in: (parent, key, value) => key in parent || (parent[key] = value),
+    spread: (parent, key, value) => Object.assign(parent, { [key]: value, ...parent }),
+};
+
+/** Each returns `get` and `put` for one value, which it gives a default. With `isPlain`, the page simply assigns it. */
+const STYLES = {
+    async observe({ library, map, key, nesting, idiom, isPlain }, initial) {
+        const state = await library.observe(map);
+        const provide = isPlain ? (parent, name, value) => (parent[name] = value) : DEFAULTS[idiom];
+        if (nesting === "flat") provide(state, key, initial);
+        else provide(state, key, nesting === "whole" ? { inner: initial } : {});
+        if (nesting === "stepwise") provide(state[key], "inner", initial);
+        const [parent, name] = nesting === "flat" ? [state, key] : [state[key], "inner"];
+        return { isLive: true, get: () => parent[name], put: (value) => void (parent[name] = value) };
+    },
+    async chain({ library, map, key, nesting, isPlain }, initial) {
+        const outer = library.chain(map).get(key);
+        const node = nesting === "flat" ? outer : outer.get("inner");
+        const [target, value] = nesting === "whole" ? [outer, { inner: initial }] : [node, initial];
+        if (isPlain || !(await target.exists())) await target.put(value);
+        return { node, get: () => node.val(), put: (next) => node.put(next) };
+    },
+    async map({ map, key, isPlain }, initial) {
+        await map.ready;
+        if (isPlain || !map.has(key)) await map.set(key, initial);
+        return { get: () => map.get(key), put: (value) => map.set(key, value) };
+    },
+    async react({ library, room, key }, initial) {
+        const render = () => library.useSharedState(room, key, initial);
+        return { get: () => render()[0], put: (value) => render()[1](() => value) };
+    },
+};
+
+/** Reads a whole value, and saves a changed copy. */
+const saver = (place) => async (change) => place.put(change(place.isLive ? place.get() : await place.get()));
+
+/** The actions of a page that keeps its items in an array, and saves all of it. */
+const savingActions = (save) => ({
+    add: (item) => save((items) => [...items, item]),
+    edit: ({ name }, note) => save((items) => items.map((item) => (item.name === name ? { name, note } : item))),
+    remove: ({ name }) => save((items) => items.filter((item) => item.name !== name)),
+});
+
+const KINDS = {
+    async setting(page) {
+        const place = await STYLES[page.style](page, SAMPLE.note);
+        return { read: async () => [{ ...SAMPLE, note: await place.get() }], edit: (_, note) => place.put(note) };
+    },
+
+    async array(page) {
+        const place = await STYLES[page.style](page, copy(page.samples));
+        const inPlace = {
+            add: (item) => place.get().push(item),
+            edit: ({ index }, note) => (place.get()[index].note = note),
+        };
+        return {
+            read: place.get,
+            ...savingActions(saver(place)),
+            move: ({ index }, to) => saver(place)((items) => moved([...items], index, to)),
+            clear: () => place.put([]),
+            ...(place.isLive && !page.savesWhole ? inPlace : {}),
+        };
+    },
+
+    async object(page) {
+        const place = await STYLES[page.style](page, byName(copy(page.samples)));
+        const [{ node, get }, save] = [place, saver(place)];
+        const whole = {
+            add: (item) => save((all) => ({ ...all, [item.name]: item })),
+            edit: ({ name }, note) => save((all) => ({ ...all, [name]: { ...all[name], note } })),
+            remove: ({ name }) => save((all) => byName(Object.values(all).filter((item) => item.name !== name))),
+        };
+        const inPlace = {
+            add: (item) => (node ? node.update(byName([item])) : (get()[item.name] = item)),
+            edit: ({ name }, note) => (node ? node.get(name).update({ note }) : (get()[name].note = note)),
+            remove: ({ name }) => (node ? node.get(name).delete() : delete get()[name]),
+        };
+        return {
+            read: async () => Object.values((await get()) ?? {}),
+            clear: () => place.put({}),
+            ...(page.isOneValue || (page.savesWhole && !page.isOlder) ? whole : inPlace),
+        };
+    },
+
+    /** A dialog holds the booking that it has shown, and writes to it later. */
+    async booking({ library, map, key, isOlder }) {
+        const state = await library.observe(map);
+        return {
+            read: () => (state[key] ? [state[key]] : []),
+            replace: (item) => (state[key] = item),
+            hold: isOlder ? undefined : (_, held = state[key]) => (note) => (held.note = note),
+        };
+    },
+
+    async list({ room, key, isOlder }) {
+        const list = room.channel("doc").list(key);
+        await list.ready;
+        // That is how a page does it if the library has no method for it.
+        const reinsert = (from, to, item) => Promise.all([list.delete(from), list.insert(to, item)]);
+        const indexOf = (name) => list.value.findIndex((item) => item.name === name);
+        const changes = {
+            edit: ({ index, name }, note) => list.update?.(index, { note }) ?? reinsert(index, index, { name, note }),
+            move: ({ index }, to) => list.move?.(index, to) ?? reinsert(index, to, list.value[index]),
+            clear: () => list.delete(0, list.value.length),
+        };
+        return {
+            read: () => list.value.filter((item) => !isOlder || item.name),
+            add: (item) => list.push(item),
+            remove: ({ name }) => list.delete(indexOf(name)),
+            ...(isOlder ? {} : changes),
+        };
+    },
+
+    /** A form that saves its whole text, with a line for each item between two lines that change each time. */
+    async text({ room, key, isOlder, draw }) {
+        const text = room.channel("doc").text(key);
+        await text.ready;
+        const mark = () => (isOlder ? "" : `${draw.below(1000)}\n`);
+        const save = (body) => text.set(isOlder ? body : mark() + body.replace(/^\d+\n|(?<=\n)\d+\n$/g, "") + mark());
+        return {
+            read: () => Array.from(text.value.matchAll(/(i\d+x) (\w+)/g), ([, name, note]) => ({ name, note })),
+            add: ({ name, note }) => save(`${text.value}${name} ${note}\n`),
+            remove({ name, note }) {
+                const line = `${name} ${note}`;
+                return isOlder ? text.delete(text.value.indexOf(line), line.length) : save(text.value.replace(line, ""));
+            },
+        };
+    },
+
+    /** Each card is a nested map with a text, at whose end users type. */
+    async cards({ room, key, isOlder }) {
+        const cards = room.channel("doc").map(key);
+        const body = (name) => cards.map(name).text("body");
+        const type = (text, note) => text.insert(text.value.length, ` ${note}`);
+        await cards.ready;
+        const changes = {
+            edit: ({ name }, note) => type(body(name), note),
+            hold: ({ name }, held = body(name)) => (note) => type(held, note),
+            remove: ({ name }) => cards.delete(name),
+        };
+        return {
+            async read() {
+                await Promise.all(cards.keys().map((name) => body(name).ready));
+                return cards.keys().map((name) => ({ name: cards.map(name).get("name"), note: body(name).value }));
+            },
+            add: ({ name, note }) => Promise.all([cards.map(name).set("name", name), body(name).set(note)]),
+            ...(isOlder ? {} : changes),
+        };
+    },
+};
+
+export function drawFeature(draw, key) {
+    const kind = draw.pick([...Object.keys(KINDS), "array", "object", "object"]);
+    const hasDefault = ["setting", "array", "object"].includes(kind);
+    const style = hasDefault ? draw.pick([...Object.keys(STYLES), "observe", "observe"]) : undefined;
+    const choices = {
+        style,
+        isInState: style === "react" || (hasDefault && draw.below(4) === 0),
+        nesting: draw.pick(["flat", "flat", "whole", "stepwise"]),
+        idiom: draw.pick(Object.keys(DEFAULTS)),
+        samples: draw.pick([[], [SAMPLE]]),
+        savesWhole: draw.below(2) === 0,
+        beginsPlain: draw.below(3) === 0,
+    };
+    const isOneValue = ["setting", "array"].includes(kind) || ["map", "react"].includes(style);
+    return {
+        key,
+        kind,
+        isOneValue,
+        title: hasDefault ? `${kind} ${JSON.stringify(choices)}` : kind,
+        open({ library, room, isOlder }, isFirstEver) {
+            const map = choices.isInState ? room.state : room.channel("doc").map("app");
+            const isPlain = isFirstEver && choices.beginsPlain;
+            return KINDS[kind]({ ...choices, library, room, map, key, draw, isOlder, isOneValue, isPlain });
+        },
+    };
+}

@@ -1,0 +1,187 @@
+// Several devices run one generated page. Each visits it for the first time while alone or online, uses it, reloads it
+// and meets others. In the end, all must show what their users may expect.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
+import { isDeepStrictEqual } from "node:util";
+import { Draw } from "./draw.js";
+import { drawFeature } from "./features.js";
+import { Intentions, wordsOf } from "./intentions.js";
+import { dropLinks } from "./stand-ins.js";
+
+const [FEATURES, DEVICES, ROUNDS] = [6, 3, 7];
+const VERBS = ["add", "add", "add", "edit", "edit", "hold", "replace", "remove", "move", "clear"];
+/** Longer than shared state waits before it reports a conflict, in milliseconds. */
+const REPORT_TIME = 2100;
+
+/** Loads a library with its hooks, for components that are rendered anew at each use. */
+async function load(file) {
+    const url = pathToFileURL(file);
+    const react = `const useCallback = (callback) => callback, useRef = (current) => ({ current }),
+        useSyncExternalStore = (_, read) => read();`;
+    const source = readFileSync(new URL("react.js", url), "utf8");
+    const hooks = source.replace(/import .* from "react";/, react).replace('from "./index.js"', `from "${url}"`);
+    return { ...(await import(url)), ...(await import(`data:text/javascript,${encodeURIComponent(hooks)}`)) };
+}
+
+const current = await load(process.env.MESH_LIBRARY);
+const older = process.env.MESH_OLDER_LIBRARY && (await load(process.env.MESH_OLDER_LIBRARY));
+
+class Visits {
+    devices = [];
+    reported = new Set();
+    errors = new Set();
+    log = [];
+    count = 0;
+
+    constructor(seed, platform) {
+        this.platform = platform;
+        this.draw = new Draw(seed);
+        this.features = Array.from({ length: FEATURES }, (_, number) => drawFeature(this.draw, `f${number}`));
+        this.intentions = this.features.map((feature) => new Intentions(feature));
+        this.olderNumber = older && seed % 4 === 0 ? this.draw.below(DEVICES) : undefined;
+    }
+
+    async join(device) {
+        device.library = device.isOlder ? older : current;
+        const room = (device.room = await this.platform.join(device.name, device.library));
+        room.on("error", ({ code }) => this.errors.add(code));
+        room.on("signal", ({ text, to }) => this.devices.find((peer) => peer.room.key === to).room.receiveSignal(text));
+        try {
+            room.on("conflict", ({ lost }) => {
+                for (const word of JSON.stringify(lost).split(/\W+/)) this.reported.add(word);
+            });
+        } catch {
+            // An earlier library has no such event.
+        }
+        room.channel("doc");
+    }
+
+    async open(device, isFirstEver = false) {
+        device.dialogs = [];
+        device.views = await Promise.all(this.features.map((feature) => feature.open(device, isFirstEver)));
+        for (const intentions of this.intentions) intentions.note(device, { verb: "open", isFirstEver });
+    }
+
+    async visit() {
+        const [number, host] = [this.devices.length, this.draw.pick(this.devices)];
+        const device = { name: `d${number}`, isOlder: number === this.olderNumber, known: new Set() };
+        this.log.push({ text: `${device.name} visits${device.isOlder ? " with the older library" : ""}` });
+        this.platform.note(device.isOlder ? "older tabs" : "first visits");
+        await this.join(device);
+        this.devices.push(device);
+        // The defaults of an older library do replace values, so its page waits for the first user's data.
+        if (host && device.isOlder) await this.meet(device, this.devices[0]);
+        if (host && !device.isOlder && this.draw.below(3) === 0) await this.meet(device, host, () => this.open(device));
+        else await this.open(device, !host);
+        return device;
+    }
+
+    async reload(device) {
+        await device.room.leave();
+        const isUpgrade = device.isOlder && this.draw.below(2) === 0;
+        const next = (this.devices[this.devices.indexOf(device)] = { ...device, isOlder: device.isOlder && !isUpgrade });
+        this.log.push({ text: `${device.name} ${isUpgrade ? "upgrades" : "reloads"}` });
+        await this.join(next);
+        await this.open(next);
+    }
+
+    async meet(one, other, meanwhile) {
+        this.log.push({ text: `${one.name} meets ${other.name}` });
+        for (const device of [one, other]) await this.render(device);
+        await one.room.connect(other.room.key);
+        await meanwhile?.();
+        for (const { room } of [one, other]) await room.sync({ peers: 1 });
+        dropLinks();
+        await sleep(REPORT_TIME);
+        one.known = new Set([...one.known, ...other.known]);
+        other.known = new Set(one.known);
+    }
+
+    async render({ views = [] }) {
+        return JSON.parse(JSON.stringify(await Promise.all(views.map((view) => view.read()))));
+    }
+
+    async use(device) {
+        for (let count = 1 + this.draw.below(3); count > 0; count--) {
+            const shown = await this.render(device);
+            // The user looks before acting.
+            await sleep(10);
+            await Promise.all(shown.map((items, number) => this.draw.below(4) && this.act(device, number, items)));
+        }
+    }
+
+    async act(device, number, items) {
+        const [{ draw }, view, intentions] = [this, device.views[number], this.intentions[number]];
+        const verbs = VERBS.filter((verb) => view[verb] && (items.length > 0 || ["add", "replace"].includes(verb)));
+        const [verb, index] = [draw.pick(verbs), draw.below(items.length)];
+        const dialog = verb === "hold" ? device.dialogs[number] : undefined;
+        const isNew = verb === "add" || verb === "replace";
+        const name = isNew ? `i${++this.count}x` : (dialog ?? items[index]).name;
+        // The final check names such an item.
+        if (!name) return;
+        const [note, item] = [`${name}${++this.count}`, { ...items[index], index }];
+        const former = intentions.feature.kind === "cards" ? [] : items.filter((other) => other.name === name);
+        const edit = { written: [note], removed: former.map((other) => other.note) };
+        const record = (act) => {
+            this.log.push({ number, text: `${device.name} ${verb} ${act.written?.at(-1) ?? name}` });
+            this.platform.note(verb);
+            intentions.note(device, { verb, name, ...act });
+        };
+        if (isNew) {
+            record({ written: [name, note], removed: verb === "add" ? [] : wordsOf(items) });
+            await view[verb]({ name, note });
+        } else if (verb === "hold") {
+            const held = (device.dialogs[number] = dialog ?? { name, write: view.hold(item) });
+            try {
+                await held.write(note);
+                if (items.some((other) => other.name === name)) record(edit);
+            } catch (error) {
+                if (error.code !== "bad-argument" || items.some((other) => other.name === name)) throw error;
+                device.dialogs[number] = undefined;
+            }
+        } else {
+            record({ edit, move: {}, remove: { removed: wordsOf([item]) }, clear: { removed: wordsOf(items) } }[verb]);
+            await view[verb](item, verb === "move" ? draw.below(items.length) : note);
+        }
+    }
+
+    async run() {
+        const { draw, devices } = this;
+        await this.use(await this.visit());
+        for (let round = 0; round < ROUNDS; round++) {
+            const isVisit = devices.length < 2 || (devices.length < DEVICES && draw.below(2));
+            const device = isVisit ? await this.visit() : draw.pick(devices);
+            if (draw.below(4)) await this.use(device);
+            if (draw.below(3) === 0) await this.meet(device, draw.pick(devices.filter((other) => other !== device)));
+            else if (draw.below(6) === 0) await this.reload(device);
+        }
+        const [first, ...others] = devices;
+        for (const other of [...others, ...others.slice(0, -1)]) await this.meet(first, other);
+        this.check(await Promise.all(devices.map((device) => this.render(device))));
+    }
+
+    check(screens) {
+        const expected = screens[this.devices.findIndex(({ isOlder }) => !isOlder)];
+        const faults = this.intentions.flatMap((intentions, number) => {
+            try {
+                intentions.check(expected[number], this.reported, this.platform.note);
+                for (const [index, { isOlder, name }] of this.devices.entries()) {
+                    const isSame = isDeepStrictEqual(screens[index][number], expected[number]);
+                    assert.ok(isSame || (isOlder && this.errors.has("version")), `diverged: ${name}`);
+                }
+                return [];
+            } catch (error) {
+                const steps = this.log.filter((step) => (step.number ?? number) === number).map(({ text }) => text);
+                if (this.platform.steps.length === 0) this.platform.steps.push(...steps);
+                return `${error.message}; in ${intentions.feature.title}, which shows ${wordsOf(expected[number])}`;
+            }
+        });
+        assert.ok(faults.length === 0, faults.join("\n  "));
+    }
+}
+
+export function run(seed, platform) {
+    return new Visits(seed, platform).run();
+}

@@ -1,0 +1,69 @@
+// What the users of one feature have seen and done, and what they may therefore expect in the end.
+//
+// Each name and each note is written once, and a note begins with the name of its item.
+import assert from "node:assert/strict";
+import { SAMPLE } from "./features.js";
+
+export const wordsOf = (items) => items.flatMap(({ name, note }) => [name, ...(note?.split(" ") ?? [])]);
+const areConcurrent = (one, other) => one !== other && !one.past.has(other) && !other.past.has(one);
+
+export class Intentions {
+    #acts = [];
+
+    constructor(feature) {
+        this.feature = feature;
+    }
+
+    /** `act` has a `verb`, the `name` of its item, and the words that it has `written` and knowingly `removed`. */
+    note(device, act) {
+        const past = new Set(this.#acts.filter((earlier) => device.known.has(earlier)));
+        this.#acts.push({ written: [], removed: [], ...act, past, device });
+        device.known.add(this.#acts.at(-1));
+    }
+
+    /** Whether the manual lets another act win against this one. Opening a page never may. */
+    #hasRival(act) {
+        const edits = this.#acts.filter(({ verb }) => verb !== "open");
+        // Devices that had no common past have each made their own value, so neither has acted on the other's.
+        const compete = (one, other) => areConcurrent(one, other) && [...one.past].some((both) => other.past.has(both));
+        const { kind, isOneValue } = this.feature;
+        if (isOneValue && edits.some((one) => edits.some((other) => compete(one, other)))) return true;
+        return edits.some((other) => {
+            // An older tab may not show what it has received.
+            if (!areConcurrent(act, other) && !(other.device.isOlder && !act.device.isOlder)) return false;
+            if (other.verb === "replace" || (other.name === act.name && other.verb !== "move")) return true;
+            if (other.verb !== "clear") return false;
+            if (other.removed.includes(act.name)) return true;
+            // A new object replaces the one that its author knew, and competes with other new ones.
+            const clearings = edits.filter(({ verb }) => verb === "clear");
+            const isGuess = ![...act.past, act].some((own) => own.isFirstEver || clearings.includes(own));
+            return kind === "object" && !isOneValue && (!isGuess || [...act.past].some((both) => other.past.has(both)));
+        });
+    }
+
+    /** `reported` has the words of all losing values. */
+    check(items, reported, note) {
+        const shown = wordsOf(items);
+        for (const item of items) {
+            assert.ok(item.name && item.note, `fragment: nobody wrote ${JSON.stringify(item)}`);
+            const isOwn = (word) => word === SAMPLE.note || word.startsWith(item.name);
+            assert.ok(item.note.split(" ").every(isOwn), `identity: ${item.name} has the note ${item.note}`);
+            assert.ok(shown.indexOf(item.name) === shown.lastIndexOf(item.name), `doubled: ${item.name}`);
+        }
+        const removed = new Set(this.#acts.flatMap((act) => act.removed));
+        for (const act of this.#acts) {
+            const hasRival = this.#hasRival(act);
+            // An older tab removes an item with the notes that it cannot show.
+            const isGone = this.#acts.some((other) => other.past.has(act) && other.removed.includes(act.name));
+            for (const word of act.written.filter((written) => !removed.has(written) && !isGone)) {
+                note("items checked");
+                if (shown.includes(word)) continue;
+                assert.ok(hasRival, `lost: ${word}, with which no edit competes`);
+                assert.ok(reported.has(word) || act.device.isOlder, `unreported: ${word} has lost without an event`);
+                note("losing values");
+            }
+            if (hasRival && !["list", "text", "cards"].includes(this.feature.kind)) continue;
+            for (const word of act.removed) assert.ok(!shown.includes(word), `returned: ${word} was removed`);
+        }
+    }
+}
