@@ -1,5 +1,7 @@
+import { mergeContext } from "./conflicts.js";
+import { Deletions } from "./deletions.js";
 import { checkArgument } from "./errors.js";
-import { checkName, toUTF8 } from "./values.js";
+import { areEqual, checkName, toUTF8 } from "./values.js";
 
 const NAME_LIMIT = 64;
 
@@ -7,6 +9,10 @@ const NAME_LIMIT = 64;
 
 /** Where a CRDT is: in a channel, in one of its streams, and under a path of map keys. */
 export class Address {
+    isCausal = true;
+    /** Whether a peer has deleted a key above. */
+    #hasEnded = false;
+    #key = "";
     #crdts;
     #deletionWatchers;
 
@@ -16,8 +22,9 @@ export class Address {
      * @param {string[]} names The stream and the keys; empty for the channel itself.
      * @param {Map<string, any>} crdts The channel's CRDTs, so that each is mirrored only once.
      * @param {((names: string[], write: Promise<void>) => void)[]} deletionWatchers Those of the whole channel.
+     * @param {Deletions} deletions Likewise.
      */
-    constructor(host, channel, names = [], crdts = new Map(), deletionWatchers = []) {
+    constructor(host, channel, names = [], crdts = new Map(), deletionWatchers = [], deletions = new Deletions()) {
         const name = Array.isArray(channel) ? channel[0] : channel;
         checkName(name, "the name of a channel");
         checkArgument(
@@ -26,7 +33,9 @@ export class Address {
         );
         this.host = host;
         this.channel = channel;
+        this.channelName = name;
         this.names = names;
+        this.deletions = deletions;
         this.#crdts = crdts;
         this.#deletionWatchers = deletionWatchers;
     }
@@ -44,10 +53,42 @@ export class Address {
         const names = [...this.names, name];
         const key = JSON.stringify([kind, names]);
         if (!this.#crdts.has(key)) {
-            const address = new Address(this.host, this.channel, names, this.#crdts, this.#deletionWatchers);
+            const { host, channel, deletions } = this;
+            const address = new Address(host, channel, names, this.#crdts, this.#deletionWatchers, deletions);
+            address.#key = key;
+            address.#hasEnded = this.#hasEnded;
             this.#crdts.set(key, new Type(address));
         }
         return this.#crdts.get(key);
+    }
+
+    /** Makes the CRDT here refuse edits, because they would land in another value. `child` then makes a new one. */
+    end() {
+        this.#hasEnded = true;
+        this.#crdts.delete(this.#key);
+        this.#crdts = new Map();
+    }
+
+    checkWritable() {
+        checkArgument(!this.#hasEnded, "this value was deleted by another writer; get it from its channel again");
+    }
+
+    /** @param {import("./values.js").Value} lost */
+    reportLoss(lost) {
+        const conflict = { channel: this.channelName, path: [...this.names], lost, isDefault: false };
+        queueMicrotask(() => mergeContext(this.host).report?.(conflict));
+    }
+
+    /**
+     * Whether a former value of a map key is still among its concurrent values.
+     * @param {string} key
+     * @param {Uint8Array} bytes
+     */
+    async hasLost(key, bytes) {
+        const register = { ...this.describe("register"), path: [...this.names.slice(1), key] };
+        /** @type {Uint8Array[]} */
+        const values = await this.host.readOnce(register).catch(() => []);
+        return values.slice(0, -1).some((value) => areEqual(value, bytes));
     }
 
     /**
@@ -85,11 +126,17 @@ export class Address {
     /**
      * Applies edits atomically, and resolves once they are durable.
      * @param {[string[], string, ...unknown[]][]} edits Each has further map keys, a kind and its arguments.
+     *     After its key, `clear` says whether that is known to hold a CRDT.
      */
     edit(edits) {
+        this.checkWritable();
         const [stream, ...path] = this.names;
         const located = edits.map(([keys, ...edit]) => [stream, [...path, ...keys], ...edit]);
-        const { host, channel } = this;
+        const { host, channel, deletions } = this;
+        for (const [keys, kind, key, holdsCRDT] of edits)
+            if (kind === "clear") located.push(...deletions.announce([...this.names, ...keys, String(key)], !!holdsCRDT));
+        if (edits.some(([, kind, value]) => value && ["write", "add", "insert"].includes(kind)))
+            located.push(...deletions.occupy(this.names));
         const write = host.track(host.call("channel.edit", { channel, edits: located, others: 0 }));
         for (const [keys, kind, key] of edits) {
             if (kind !== "clear") continue;

@@ -1,5 +1,6 @@
 import { checkArgument } from "./errors.js";
 import { randomBytes } from "./keys.js";
+import { Recent } from "./recent.js";
 import { assignments, read } from "./tree.js";
 import { checkName, decodeValue, encodeValue, isPlainObject, toHex } from "./values.js";
 
@@ -8,6 +9,17 @@ import { checkName, decodeValue, encodeValue, isPlainObject, toHex } from "./val
 
 /** The time in this page's latest key, and the number of its earlier keys with that time. */
 let [lastTime, count] = [0, 0];
+
+/**
+ * For each map: the paths that the program has read in this task, as JSON, and whether they had a value.
+ * @type {WeakMap<KeyValue, Recent<string, boolean>>}
+ */
+const reads = new WeakMap();
+/**
+ * The path of each object that a chain has handed out, as JSON.
+ * @type {WeakMap<object, string>}
+ */
+const origins = new WeakMap();
 
 /** Returns a unique key that sorts by time, and after this page's earlier ones whatever the clock does. */
 function nextKey() {
@@ -53,12 +65,13 @@ export class Chain {
     }
 
     /**
-     * Replaces the value. Concurrent writes to the fields of a former object end with it.
+     * Replaces the value. Concurrent writes to the fields of a former object end with it, unless the value is a changed
+     * copy of that. Right after a read has found nothing, the value is a default, which replaces nothing at peers.
      * @param {Value} value
      */
     async put(value) {
         checkArgument(value !== undefined, "undefined is not a value; use null or delete()");
-        return this.#write(value, false);
+        return this.#write(value);
     }
 
     /**
@@ -66,7 +79,7 @@ export class Chain {
      * @param {Record<string, Value>} fields
      */
     update(fields) {
-        return this.#write(fields, true);
+        return this.#write(fields, { merges: true });
     }
 
     /**
@@ -76,16 +89,16 @@ export class Chain {
     async set(value) {
         checkArgument(value !== undefined, "undefined is not a value; use null");
         // Nobody else assigns to this key, so the object needs no identity of its own.
-        return this.get(nextKey()).#write(value, true);
+        return this.get(nextKey()).#write(value, { isUnique: true });
     }
 
     delete() {
-        return this.#write(undefined, false);
+        return this.#write(undefined);
     }
 
     /** @returns {Promise<Value>} What this device has; `undefined` if nothing. */
     val() {
-        return this.#map.readInOrder(() => read(this.#map, this.path));
+        return this.#map.readInOrder(() => this.#handOut(read(this.#map, this.path)));
     }
 
     async exists() {
@@ -107,7 +120,9 @@ export class Chain {
         let last = null;
         return this.#map.watch(() => {
             const value = read(this.#map, this.path);
-            if (last !== (last = JSON.stringify(value))) listener(value, this.path.at(-1));
+            if (last === (last = JSON.stringify(value))) return;
+            listener(this.#handOut(value), this.path.at(-1));
+            reads.get(this.#map)?.delete(JSON.stringify(this.path));
         });
     }
 
@@ -155,17 +170,49 @@ export class Chain {
     }
 
     /**
+     * Notes a read, and returns a copy, so that what the program changes in it shows as a difference when it is saved.
      * @param {Value} value
-     * @param {boolean} merges
      */
-    async #write(value, merges) {
+    #handOut(value) {
+        const [recent, copy] = [reads.get(this.#map) ?? new Recent((forget) => setTimeout(forget)), structuredClone(value)];
+        reads.set(this.#map, recent);
+        recent.delete(JSON.stringify(this.path));
+        recent.note(JSON.stringify(this.path), value !== undefined);
+        for (const [object, path] of this.#objectsOf(copy)) origins.set(object, path);
+        return copy;
+    }
+
+    /**
+     * Returns an object and those in its fields, with the paths that they have here.
+     * @param {Value} value
+     * @returns {[object, string][]}
+     */
+    #objectsOf(value) {
+        if (!isPlainObject(value)) return [];
+        return [[value], ...Object.entries(value).map((entry) => entry.reverse())]
+            .filter(([inner]) => inner && typeof inner === "object")
+            .map(([inner, ...name]) => [inner, JSON.stringify([...this.path, ...name])]);
+    }
+
+    /**
+     * @param {Value} value
+     * @param {import("./tree.js").Manner} manner
+     */
+    async #write(value, manner = {}) {
         checkArgument(
             this.path.length > 0 || value === undefined || isPlainObject(value),
             "the root of a chain must be an object",
         );
         // The write may have to wait for the stored values, and the caller may change its object meanwhile.
         const copy = copyOf(value);
-        await this.#map.assignInOrder(() => assignments(this.#map, this.path, copy, merges));
+        const [recent, path] = [reads.get(this.#map), JSON.stringify(this.path)];
+        // The program may have looked for this field in its object.
+        manner.isGuess =
+            recent?.has(path) || [...(recent?.keys() ?? [])].pop() === JSON.stringify(this.path.slice(0, -1));
+        if (this.#objectsOf(value).some(([object, place]) => origins.get(object) === place)) manner.source = "copied";
+        else if (recent?.get(path)) manner.source = "read";
+        recent?.delete(path);
+        await this.#map.assignInOrder(() => assignments(this.#map, this.path, copy, manner));
         return this;
     }
 }

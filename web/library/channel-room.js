@@ -1,5 +1,6 @@
 import { Channel } from "./channel.js";
 import { ClosedChannel } from "./closed-channel.js";
+import { mergeContext } from "./conflicts.js";
 import { Emitter } from "./emitter.js";
 import { checkArgument, checkedOptions, MeshError, toError } from "./errors.js";
 import { importKeyPair, randomBytes } from "./keys.js";
@@ -34,6 +35,7 @@ import { checkName, decodeValue, fromUTF8 } from "./values.js";
  *     leave: [peer: Peer, cause: MeshError],
  *     peers: [peers: readonly Peer[]],
  *     status: [status: Status],
+ *     conflict: [conflict: import("./conflicts.js").Conflict],
  *     error: [error: MeshError, peer: string | undefined],
  *     signal: [signal: Signal],
  *     message: [data: import("./values.js").Value, from: string],
@@ -71,11 +73,12 @@ export class ChannelRoom extends Emitter {
      */
     #formerLinks = new Set();
     /**
-     * The tabs whose library cannot read objects with an identity, and whether that was reported.
-     * @type {Map<string, boolean>}
+     * The version of the layout of values that each tab can read, or `Infinity` once it was reported as too old.
+     * @type {Map<string, number>}
      */
-    #olderTabs = new Map();
-    #hasIdentities = false;
+    #layouts = new Map();
+    /** The version that the open values need. */
+    #neededLayout = 0;
     /** @type {Promise<void> | undefined} */
     #leaving;
     /** @type {Set<() => void>} */
@@ -117,13 +120,14 @@ export class ChannelRoom extends Emitter {
      * @param {(keyof RoomEvents)[]} moreEvents
      */
     constructor({ host, link, name, hasHub }, moreEvents = []) {
-        super(["join", "leave", "peers", "status", "error", "signal", ...moreEvents]);
+        super(["join", "leave", "peers", "status", "conflict", "error", "signal", ...moreEvents]);
         this.#host = host;
         /** The link that was joined. Whoever has it can join with the same role. */
         this.link = link;
         /** The name that peers see. */
         this.name = name;
         host.handle("ready", ({ id, key, role, expiry, room: network, allowsFallback }) => {
+            mergeContext(host).id = id;
             Object.assign(this, { id, key, role, network, allowsFallback });
             Object.assign(this, { expiry: toMilliseconds(expiry), name: name || id });
             this.#update({ network, hub: hasHub ? "connecting" : "unused" });
@@ -133,19 +137,25 @@ export class ChannelRoom extends Emitter {
         host.handle("signal", (signal) => this.emit("signal", signal));
         host.handle("peers", (/** @type {any[]} */ peers) => {
             this.#setPeers(peers.map(toPeer));
-            const older = peers.filter(({ role, about }) => role !== "member" && !decodeValue(about)?.identities);
-            this.#olderTabs = new Map(older.map(({ id }) => [id, this.#olderTabs.get(id) ?? false]));
+            const tabs = peers.filter(({ role }) => role !== "member");
+            /** @type {(tab: { id: string, about: Uint8Array }) => number} */
+            const layoutOf = ({ id, about }) => Math.max(this.#layouts.get(id) ?? 0, +decodeValue(about)?.identities || 0);
+            this.#layouts = new Map(tabs.map((tab) => [tab.id, layoutOf(tab)]));
+            if (tabs.length === peers.length) mergeContext(host).native.clear();
             this.#reportOlderTabs();
             for (const peer of this.#peers) if (this.#joined.has(peer.id)) this.#joined.set(peer.id, peer);
         });
-        host.handle("identities", () => {
-            if (!this.#hasIdentities) queueMicrotask(() => this.#reportOlderTabs());
-            this.#hasIdentities = true;
+        host.handle("layout", (version) => {
+            if (version <= this.#neededLayout) return;
+            this.#neededLayout = version;
+            queueMicrotask(() => this.#reportOlderTabs());
         });
         host.handle("join", (id) => {
             const peer = this.peer(id);
             if (!peer) return;
             this.#joined.set(id, peer);
+            if (peer.role === "member")
+                for (const channel of [undefined, ...this.#channels.values()]) this.#syncWithNativeNode(channel);
             this.emit("join", peer);
         });
         host.handle("leave", (event) => {
@@ -196,8 +206,11 @@ export class ChannelRoom extends Emitter {
      */
     channel(name) {
         checkName(name, "the name of a channel");
-        const channel = this.#channels.get(name) ?? new Channel(this.#host, name, this.id);
+        const opened = this.#channels.get(name);
+        if (opened) return opened;
+        const channel = new Channel(this.#host, name, this.id);
         this.#channels.set(name, channel);
+        this.#syncWithNativeNode(channel);
         return channel;
     }
 
@@ -339,6 +352,7 @@ export class ChannelRoom extends Emitter {
      * @returns {unknown[][]}
      */
     listenerAdded(type) {
+        if (type === "conflict") mergeContext(this.#host).report = (conflict) => this.emit("conflict", conflict);
         return type === "join" ? Array.from(this.#joined.values(), (peer) => [peer]) : [];
     }
 
@@ -364,11 +378,22 @@ export class ChannelRoom extends Emitter {
         if (links !== this.#status.links) this.#update({ links });
     }
 
+    /**
+     * Native nodes do not read guesses. A tab that has their data need not guess, and stores its writes for them.
+     * @param {Channel | undefined} channel By default, the shared state.
+     */
+    async #syncWithNativeNode(channel) {
+        if (!this.#peers.some(({ role }) => role === "member")) return;
+        const ids = await this.sync({ channels: channel ? [channel] : [] }).catch(() => []);
+        if (ids.some((id) => this.peer(id)?.role === "member")) mergeContext(this.#host).native.add(channel?.name);
+    }
+
     #reportOlderTabs() {
-        const message = "this peer's library is too old for the objects that chain() and observe() assign; update it";
-        for (const [id, isReported] of this.#hasIdentities ? this.#olderTabs : []) {
-            this.#olderTabs.set(id, true);
-            if (!isReported) this.#report(new MeshError("version", message), id);
+        const message = "this peer's library is too old to show some objects, defaults or list items; update it";
+        for (const [id, version] of this.#layouts) {
+            if (version >= this.#neededLayout) continue;
+            this.#layouts.set(id, Infinity);
+            this.#report(new MeshError("version", message), id);
         }
     }
 

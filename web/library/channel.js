@@ -1,6 +1,7 @@
 import { Address } from "./address.js";
 import { Counter, Log, Register, SharedSet } from "./crdts.js";
 import { Emitter } from "./emitter.js";
+import { DELETED } from "./generations.js";
 import { List, SharedText } from "./sequences.js";
 import { SharedMap } from "./shared-map.js";
 import { decodeValue, encodeValue, fromUTF8 } from "./values.js";
@@ -50,6 +51,7 @@ export class Channel extends Emitter {
             if (!isAbout(channel, event)) return;
             const { author, sequence, time, edits, clock } = event;
             for (const [stream, kind] of edits) {
+                if (asText(stream) === DELETED) continue;
                 const local = author === ownId;
                 this.emit("operation", {
                     author,

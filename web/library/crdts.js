@@ -1,5 +1,6 @@
 // The CRDTs without indices. Each write resolves once it is durable on this device, and `value` shows it by then.
 import { checkArgument } from "./errors.js";
+import { isSame } from "./merge.js";
 import { areEqual, decodeValue, encodeValue } from "./values.js";
 import { Watchable } from "./watchable.js";
 
@@ -20,10 +21,18 @@ export class Register extends Watchable {
     constructor(address) {
         super(undefined);
         this.#address = address;
+        address.deletions.add(address, ([before = this.#values]) => ({
+            hasShrunk: before.length > 0 && !isSame(before.at(-1), this.value),
+            lost: isSame(before.at(-1), this.value) ? this.value : undefined,
+            remove: () => this.clear(),
+        }));
         address.watch(
             "register",
             (values) => {
+                address.deletions.note(address, this.#values);
                 this.#values = values.map(decodeValue);
+                const isShown = (/** @type {Value} */ value) => isSame(value, this.value);
+                if (this.#values.some(isShown) && !isShown(this.#values.at(-1))) address.reportLoss(this.value);
                 this.publish(this.#values.at(-1));
                 this.markLoaded();
             },
@@ -41,8 +50,8 @@ export class Register extends Watchable {
         await this.#address.edit([[[], "write", encodeValue(value)]]);
     }
 
-    clear() {
-        return this.#address.edit([[[], "write", null]]);
+    async clear() {
+        await this.#address.edit([[[], "write", null]]);
     }
 }
 
@@ -57,9 +66,15 @@ export class Counter extends Watchable {
     constructor(address) {
         super(0);
         this.#address = address;
+        address.deletions.add(address, ([before = this.value]) => ({
+            hasShrunk: before !== 0 && before !== this.value,
+            lost: (before && this.value) || undefined,
+            remove: () => this.reset(),
+        }));
         address.watch(
             "counter",
             (value) => {
+                address.deletions.note(address, this.value);
                 this.publish(value);
                 this.markLoaded();
             },
@@ -73,8 +88,8 @@ export class Counter extends Watchable {
     }
 
     /** Cancels the additions that this node has seen. */
-    reset() {
-        return this.#address.edit([[[], "reset"]]);
+    async reset() {
+        await this.#address.edit([[[], "reset"]]);
     }
 }
 
@@ -92,9 +107,18 @@ export class SharedSet extends Watchable {
     constructor(address) {
         super([]);
         this.#address = address;
+        address.deletions.add(address, (/** @type {(readonly Item[])[]} */ [before = this.value]) => {
+            const kept = before.filter((value) => this.has(value));
+            return {
+                hasShrunk: kept.length < before.length,
+                lost: kept.length > 0 ? kept : undefined,
+                remove: () => Promise.all(kept.map((value) => this.delete(value))),
+            };
+        });
         address.watch(
             "set",
             (elements) => {
+                address.deletions.note(address, this.value);
                 this.#elements = elements;
                 this.publish(elements.map(decodeValue));
                 this.markLoaded();

@@ -12,6 +12,8 @@ export const MARK = "~needs a newer mesh-room";
 export const ID = "~id";
 /** Precedes the key of a deleted object whose generation was predictable. The value is the next generation. */
 export const DELETED = "~deleted";
+/** What a tab tells its peers that it can read: 1 for generations, and 2 also for guesses and the marks of lists. */
+export const LAYOUT_VERSION = 2;
 const EMPTY = Object.freeze({});
 
 /** @param {Value} value */
@@ -56,6 +58,24 @@ export function withoutGenerations(stored) {
  */
 export function escaped(name) {
     return name.replaceAll("~", "~0").replaceAll("/", "~1");
+}
+
+/** @param {string} name */
+export function unescaped(name) {
+    return name.replaceAll("~1", "/").replaceAll("~0", "~");
+}
+
+/**
+ * Returns each name in a stored key, with the generation of its object and the key up to there.
+ * @param {string} stored
+ */
+export function stepsOf(stored) {
+    const [names, steps] = [stored.split("/"), /** @type {{ name: string, generation: string, key: string }[]} */ ([])];
+    for (let index = 0; index < names.length; index++) {
+        const generation = index > 0 && index < names.length - 1 && isGeneration(names[index]) ? names[index++] : "";
+        steps.push({ name: names[index], generation, key: names.slice(0, index + 1).join("/") });
+    }
+    return steps;
 }
 
 /**

@@ -101,7 +101,9 @@ export class History {
             }
             reverted.stack = this.#reversal = undefined;
             const last = splices.at(-1);
-            if (last) return /** @type {number} */ (last.index + last.inserted.length);
+            if (!last) continue;
+            const end = /** @type {number} */ (last.index + last.inserted.length);
+            return this.#editor.shownIndex?.(end) ?? end;
         }
         return undefined;
     }

@@ -77,9 +77,10 @@ export class HostClient {
     /**
      * Calls the handlers of an event that has happened in the page.
      * @param {string} name
+     * @param {unknown[]} args
      */
-    tell(name) {
-        this.#dispatch(name, []);
+    tell(name, ...args) {
+        this.#dispatch(name, args);
     }
 
     /**
@@ -162,6 +163,23 @@ export class HostClient {
             this.#watches.set(call, receive);
             return make(call);
         });
+    }
+
+    /**
+     * Returns the present value of a CRDT.
+     * @param {object} address The arguments of the call `channel.watch`.
+     * @returns {Promise<any>}
+     */
+    async readOnce(address) {
+        let [watch, value] = [0, undefined];
+        await Promise.all([
+            this.watch(
+                (call) => ["call", (watch = call), "channel.watch", address],
+                (reported) => (value ??= reported),
+            ),
+            this.call("unwatch", { watch }),
+        ]).finally(() => this.#watches.delete(watch));
+        return value;
     }
 
     /**

@@ -1,5 +1,20 @@
+import { mergeContext } from "./conflicts.js";
 import { checkArgument } from "./errors.js";
-import { DELETED, escaped, isGeneration, presentedKey, presentedValue, storedKey } from "./generations.js";
+import {
+    DELETED,
+    escaped,
+    ID,
+    isGeneration,
+    LAYOUT_VERSION,
+    presentedKey,
+    presentedValue,
+    storedKey,
+} from "./generations.js";
+import { Guess, newStamp, parseKey } from "./guesses.js";
+import { losingValues } from "./losses.js";
+import { Recent } from "./recent.js";
+import { Resolver } from "./resolver.js";
+import { storedWrites } from "./stored-writes.js";
 import { areEqual, checkName, decodeValue, encodeValue, isPlainObject } from "./values.js";
 import { changeTogether, Watchable } from "./watchable.js";
 
@@ -8,6 +23,20 @@ import { changeTogether, Watchable } from "./watchable.js";
 /**
  * A key and its bytes, or `null` to delete it.
  * @typedef {[string, Uint8Array | null]} Assignment
+ */
+
+/** @typedef {import("./stored-writes.js").Write} Write */
+
+/**
+ * Where the keys are stored, and what is known there of concurrent writes.
+ * @typedef {object} Backing
+ * @property {import("./host-client.js").HostClient} host
+ * @property {string} [channelName]
+ * @property {string[]} names
+ * @property {boolean} isCausal Whether a write replaces only what its node has seen.
+ * @property {(key: string, bytes: Uint8Array) => Promise<boolean>} hasLost Whether the peer that has replaced these
+ *     bytes had not seen them.
+ * @property {() => Promise<unknown>} [arrival] Waits for the rest of a write whose keys arrive one by one.
  */
 
 /**
@@ -41,23 +70,42 @@ export class KeyValue extends Watchable {
     #isUnreported = false;
     /** Whether a call has waited for the stored values. Until they are loaded, every later write then waits too. */
     #hasWaited = false;
-    /** Whether a write has waited for them, because its key may name the field of an object. */
-    #isPostponing = false;
+    /**
+     * The writes that wait for the stored values, and meanwhile show under the keys that they name.
+     * @type {Assignment[][]}
+     */
+    #previews = [];
+    #resolver = new Resolver();
+    /**
+     * The keys that the program has just read, and whether they had a value.
+     * @type {Recent<string, boolean>}
+     */
+    #reads = new Recent();
+    /**
+     * The keys whose confirmed value is a peer's, and is hidden by a write that is on its way.
+     * @type {Set<string>}
+     */
+    #unseen = new Set();
+    /** @type {Promise<void> | undefined} */
+    #lastWrite;
+    #backing;
     #getStored = (/** @type {string} */ key) => this.#shown.get(key)?.value;
     #write;
 
     /**
      * @param {(assignments: Assignment[]) => Promise<unknown>} write
      * @param {import("./host-client.js").HostClient} [host] Needed if calls can precede the loading.
+     * @param {Backing} [backing]
      */
-    constructor(write, host) {
+    constructor(write, host, backing) {
         super({}, host);
+        this.#backing = backing;
         this.#write = write;
     }
 
     /** @returns {Readonly<Record<string, Item>>} */
     get value() {
-        const entry = (/** @type {string} */ key) => [key, this.get(key)];
+        const entry = (/** @type {string} */ key) => [key, this.#get(key)];
         return (this.#snapshot ??= Object.fromEntries(this.#valueKeys().map(entry)));
     }
 
@@ -66,6 +114,13 @@ export class KeyValue extends Watchable {
      * @returns {Item | undefined}
      */
     get(key) {
+        const value = this.#get(key);
+        this.#reads.note(key, value !== undefined);
+        return value;
+    }
+
+    /** @param {string} key */
+    #get(key) {
         return typeof key === "string" ? presentedValue(this.#getStored(storedKey(key, this.#getStored))) : undefined;
     }
 
@@ -83,6 +138,7 @@ export class KeyValue extends Watchable {
     }
 
     /**
+     * Right after `get` or `has` has found the key absent, the value is a default, which replaces nothing at peers.
      * @param {string} key
      * @param {Item} value
      */
@@ -103,7 +159,7 @@ export class KeyValue extends Watchable {
      */
     async assign(values) {
         checkArgument(isPlainObject(values), "assign() takes an object");
-        await this.#apply(toAssignments(values));
+        await this.#apply(/** @type {Assignment[]} */ (toWrites(values)));
     }
 
     /**
@@ -111,7 +167,7 @@ export class KeyValue extends Watchable {
      * @param {() => Record<string, Value>} make
      */
     async assignInOrder(make) {
-        await this.readInOrder(() => this.#applyNow(toAssignments(make())));
+        await this.readInOrder(() => this.#applyNow(toWrites(make())));
     }
 
     /**
@@ -121,7 +177,28 @@ export class KeyValue extends Watchable {
      */
     readInOrder(read) {
         this.#hasWaited = true;
-        return this.inOrder(read);
+        return this.#inTurn(read);
+    }
+
+    /**
+     * Like `set`, for a value that was made of `initial` if the key is absent.
+     * @param {string} key
+     * @param {Item} value
+     * @param {Item} initial
+     */
+    async setFrom(key, value, initial) {
+        checkName(key, "a key");
+        this.get(key);
+        await this.#apply([[key, encodeValue(value)]], initial ?? null);
+    }
+
+    /**
+     * Returns the stamps of the guessed objects at a stored key, and the leading one if it has nothing else.
+     * @param {string} key
+     * @returns {{ objects: string[], guessed?: string }}
+     */
+    guessesAt(key) {
+        return this.#resolver.slots.get(key) ?? { objects: [] };
     }
 
     /**
@@ -134,7 +211,9 @@ export class KeyValue extends Watchable {
     }
 
     /** Is called if the keys hold an object that earlier versions of the library cannot read. */
-    noteIdentities() {}
+    noteIdentities() {
+        this.#backing?.host.tell("layout", 1);
+    }
 
     /**
      * Watches all values, or with `watch(key, watcher)` the value of one key.
@@ -161,12 +240,49 @@ export class KeyValue extends Watchable {
      */
     confirm(assignments, isComplete, isChanged = false) {
         const keys = (isComplete ? [...this.#confirmed.keys()] : []).concat(assignments.map(([key]) => key));
+        if (this.#context?.report) for (const assignment of assignments) this.#checkOverwrite(assignment);
         if (isComplete) this.#confirmed.clear();
         for (const [key, bytes] of assignments) {
             if (bytes) this.#confirmed.set(key, bytes);
             else this.#confirmed.delete(key);
         }
-        this.#show(keys, isChanged);
+        this.#reportLosses(this.#show(keys, isChanged));
+    }
+
+    get #context() {
+        return this.#backing && mergeContext(this.#backing.host);
+    }
+
+    /** @param {Assignment} assignment One that is about to be confirmed. */
+    async #checkOverwrite([key, bytes]) {
+        const old = this.#confirmed.get(key);
+        /** @param {Uint8Array | null | undefined} other */
+        const equals = (other) => (other && bytes ? areEqual(other, bytes) : !other && !bytes);
+        if (equals(old) || !this.isLoaded) return;
+        const [entry, pending] = [parseKey(key), [...(this.#pending.get(key) ?? [])]];
+        const [isOwn, wasUnseen] = [pending.some(([, own]) => equals(own)), this.#unseen.delete(key)];
+        if (pending.length > 0 && !isOwn) this.#unseen.add(key);
+        if (!old || !["value", "edit"].includes(entry.kind)) return;
+        if (isOwn ? wasUnseen : await this.#backing?.hasLost(key, old))
+            this.#emitLosses([{ entry: { ...entry, bytes: old }, depth: Infinity }]);
+    }
+
+    /** @param {import("./resolver.js").Loss[]} losses */
+    async #reportLosses(losses) {
+        if (losses.length === 0 || !this.#context?.report) return;
+        await this.#backing?.arrival?.();
+        // A peer that had seen a value has removed it by now.
+        const { entries } = this.#resolver;
+        const stays = (/** @type {import("./guesses.js").Entry} */ entry) =>
+            entries.get(entry.stored) === entry || entry.isOverwrittenHere;
+        this.#emitLosses(losses.filter(({ entry }) => entry.fate === "lost" && stays(entry)));
+    }
+
+    /** @param {import("./resolver.js").Loss[]} losses */
+    #emitLosses(losses) {
+        const { channelName: channel, names = [] } = this.#backing ?? {};
+        for (const [key, { lost, isDefault }] of losingValues(losses))
+            this.#context?.report?.({ channel, path: [...names, key], lost, isDefault });
     }
 
     /**
@@ -185,7 +301,7 @@ export class KeyValue extends Watchable {
      */
     clearDuring(deletion) {
         if (this.isLoaded) {
-            const all = [...new Set([...this.#shown.keys(), ...this.keys()])].map(
+            const all = [...new Set([...this.#resolver.entries.keys(), ...this.keys()])].map(
                 (key) => /** @type {Assignment} */ ([key, null]),
             );
             // The caller of the deletion gets its error.
@@ -199,34 +315,57 @@ export class KeyValue extends Watchable {
         }
     }
 
-    /** @param {Assignment[]} assignments */
-    #apply(assignments) {
-        const apply = () => this.#applyNow(assignments.flatMap((assignment) => this.#toStored(assignment)));
-        if (this.#hasWaited) return this.inOrder(apply);
-        this.#isPostponing ||= assignments.some(([key]) => key.includes("/"));
-        if (this.isLoaded || !this.#isPostponing) return apply();
-        // Until its turn, it shows under the keys that it names.
-        const write = this.inOrder(() =>
+    /**
+     * @param {Assignment[]} assignments
+     * @param {Value} [initial] The default that the values were made of.
+     */
+    #apply(assignments, initial) {
+        const reads = assignments.map(([key]) => this.#reads.get(key));
+        for (const [key] of assignments) this.#reads.delete(key);
+        const isGuess = reads.includes(false);
+        /** @type {(assignment: Assignment, index: number) => Write[]} */
+        const writesFor = ([key, bytes], index) => {
+            const old = this.#shown.get(storedKey(key, this.#getStored))?.bytes;
+            // Saving what was just read is no edit, and must not undo a peer's.
+            if (reads[index] && old && bytes && areEqual(old, bytes)) return [];
+            if (!isGuess || old || !bytes) return this.#toStored([key, bytes]);
+            const [base, edited] = initial === undefined ? [decodeValue(bytes)] : [initial, decodeValue(bytes)];
+            return this.#toStored([key, bytes], new Guess(base, newStamp(base), edited));
+        };
+        const apply = () => this.#applyNow(assignments.flatMap(writesFor));
+        if (this.isLoaded) return apply();
+        if (this.#hasWaited) return this.#inTurn(apply);
+        this.#previews.push(assignments);
+        return this.#showDuring(this.#inTurn(apply), assignments);
+    }
+
+    /**
+     * @template Result
+     * @param {() => Result | Promise<Result>} action
+     */
+    #inTurn(action) {
+        return this.inOrder(() =>
             changeTogether(() => {
-                const result = apply();
-                this.#settleAll(assignments);
-                return result;
+                for (const assignments of this.#previews.splice(0)) this.#settleAll(assignments);
+                return action();
             }),
         );
-        return this.#showDuring(write, assignments);
     }
 
     /**
      * @param {Assignment} assignment
-     * @returns {Assignment[]}
+     * @param {Guess} [guess]
      */
-    #toStored([key, bytes]) {
-        /** @type {Assignment[]} */
+    #toStored([key, bytes], guess) {
+        /** @type {Write[]} */
         const result = [];
         /** @type {(id: string, generation: string) => void} */
         const recreate = (id, generation) => void result.push([id, encodeValue(generation)]);
         const stored = storedKey(key, this.#getStored, bytes ? recreate : undefined);
-        result.push([stored, bytes]);
+        result.push([stored, guess ?? bytes]);
+        // The fields of an object stay, although their generation is known only from its guess.
+        const slot = this.#resolver.slots.get(stored);
+        if (slot?.guessed && slot.generation) recreate(`${stored}/${ID}`, slot.generation);
         // The CRDTs under a key have no generation.
         if (!bytes && stored !== key) result.push([key, null]);
         const value = bytes?.[0] === "{".charCodeAt(0) ? decodeValue(bytes) : undefined;
@@ -237,10 +376,18 @@ export class KeyValue extends Watchable {
         return result;
     }
 
-    /** @param {Assignment[]} assignments */
-    async #applyNow(assignments) {
-        if (assignments.length === 0) return;
-        await changeTogether(() => this.#showDuring(this.#write(assignments), assignments));
+    /** @param {Write[]} writes */
+    async #applyNow(writes) {
+        const { isCausal = false, channelName } = this.#backing ?? {};
+        const isPlain = this.#context?.native.has(channelName) ?? false;
+        const assignments = storedWrites(this.#resolver, writes, isCausal, isPlain);
+        for (const [key] of assignments) {
+            const entry = this.#resolver.entries.get(key);
+            if (entry) entry.isOverwrittenHere = true;
+        }
+        // A write that changes nothing relies on the earlier ones.
+        if (assignments.length === 0) return this.#pending.size > 0 ? this.#lastWrite : undefined;
+        await (this.#lastWrite = changeTogether(() => this.#showDuring(this.#write(assignments), assignments)));
     }
 
     /**
@@ -264,7 +411,7 @@ export class KeyValue extends Watchable {
     /** @param {Assignment[]} assignments */
     #settleAll(assignments) {
         for (const assignment of assignments) this.#settle(assignment);
-        this.#show(assignments.map(([key]) => key));
+        this.#reportLosses(this.#show(assignments.map(([key]) => key)));
     }
 
     /** @param {Assignment} assignment */
@@ -276,6 +423,7 @@ export class KeyValue extends Watchable {
         if (last) return void this.#lastPending.set(key, last);
         this.#pending.delete(key);
         this.#lastPending.delete(key);
+        this.#unseen.delete(key);
     }
 
     /**
@@ -285,16 +433,20 @@ export class KeyValue extends Watchable {
     #show(keys, isChanged = false) {
         for (const key of keys) {
             const [, bytes] = this.#lastPending.get(key) ?? [key, this.#confirmed.get(key)];
+            this.#resolver.store(key, bytes);
+        }
+        if (this.#resolver.hasGuesses) this.#backing?.host.tell("layout", LAYOUT_VERSION);
+        const losses = this.#resolver.resolve((key, bytes) => {
             const old = this.#shown.get(key)?.bytes;
-            if (old && bytes ? old === bytes || areEqual(old, bytes) : !old && !bytes) continue;
+            if (old && bytes ? old === bytes || areEqual(old, bytes) : !old && !bytes) return;
             if (bytes) this.#shown.set(key, { bytes, value: decodeValue(bytes) });
             else this.#shown.delete(key);
             for (const follower of this.#followers) follower(key, this.#getStored(key));
             isChanged = true;
-        }
-        if (!isChanged) return;
-        this.#snapshot = undefined;
-        if (this.isWatched) this.#report();
+        });
+        if (isChanged) this.#snapshot = undefined;
+        if (isChanged && this.isWatched) this.#report();
+        return losses;
     }
 
     #report() {
@@ -313,11 +465,11 @@ export class KeyValue extends Watchable {
 
 /**
  * @param {Record<string, Value>} values
- * @returns {Assignment[]}
+ * @returns {Write[]}
  */
-function toAssignments(values) {
+function toWrites(values) {
     return Object.entries(values).map(([key, value]) => {
         checkName(key, "a key");
-        return [key, value === undefined ? null : encodeValue(value)];
+        return [key, value === undefined ? null : value instanceof Guess ? value : encodeValue(value)];
     });
 }

@@ -1,5 +1,6 @@
-import { define, field } from "./tree.js";
-import { encodeValue, fromUTF8, isPlainObject } from "./values.js";
+import { field } from "./merge.js";
+import { identities } from "./tree.js";
+import { define, encodeValue, fromUTF8, isPlainObject } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 
@@ -36,6 +37,11 @@ export class Mirror {
      * @type {WeakMap<object, Map<string, string[]>> | undefined}
      */
     #paths;
+    /**
+     * The identities of the objects in the fields of each object. One that was assigned twice has two.
+     * @type {WeakMap<object, Map<string, import("./tree.js").Identity | undefined>>}
+     */
+    #identities = new WeakMap();
 
     /** @param {Record<string, Value>} tree */
     update(tree) {
@@ -74,7 +80,7 @@ export class Mirror {
      */
     updateAt(path, value) {
         const [parent, name] = [path.slice(0, -1).reduce(field, this.root), path[path.length - 1]];
-        if (value !== undefined) this.#index(define(parent, name, this.#merge(field(parent, name), value)), path);
+        if (value !== undefined) this.#index(this.#mergeField(parent, name, value, true), path);
         this.#updated.clear();
     }
 
@@ -128,8 +134,23 @@ export class Mirror {
         );
     }
 
-    /** @type {(old: Value, value: Value) => Value} */
-    #merge(old, value) {
+    /**
+     * `isOwn` says that the mirror's objects have just been written, and so take on their new identities.
+     * @type {(parent: object, name: string, value: Value, isOwn: boolean) => Value}
+     */
+    #mergeField(parent, name, value, isOwn) {
+        const known = this.#identities.get(parent) ?? new Map();
+        const [former, identity, old] = [known.get(name), identities.get(value), field(parent, name)];
+        if (former || identity) this.#identities.set(parent, known.set(name, identity));
+        // A guessed object is the one that it turns out to stand for.
+        const isOther =
+            !isOwn && former && former.generation !== identity?.generation && !identity?.objects.includes(former.guessed);
+        if (isOther) this.#drop(old);
+        return define(parent, name, this.#merge(isOther ? undefined : old, value, isOwn));
+    }
+
+    /** @type {(old: Value, value: Value, isOwn?: boolean) => Value} */
+    #merge(old, value, isOwn = false) {
         if (this.#updated.has(old)) {
             if (JSON.stringify(this.#updated.get(old)) === JSON.stringify(value)) return old;
             return this.#merge(undefined, value);
@@ -142,7 +163,7 @@ export class Mirror {
         if (Array.isArray(value)) {
             const [before, matches] = [target.splice(0), new Set()];
             for (const [index, match] of matchElements(before, value).entries()) {
-                target.push(this.#merge(match, value[index]));
+                target.push(this.#merge(match, value[index], isOwn));
                 matches.add(match);
             }
             for (const element of before) if (!matches.has(element)) this.#drop(element);
@@ -151,10 +172,10 @@ export class Mirror {
         for (const name of Object.keys(target)) {
             if (Object.hasOwn(value, name)) continue;
             this.#drop(target[name]);
+            this.#identities.get(target)?.delete(name);
             delete target[name];
         }
-        for (const [name, inner] of Object.entries(value))
-            define(target, name, this.#merge(field(target, name), inner));
+        for (const [name, inner] of Object.entries(value)) this.#mergeField(target, name, inner, isOwn);
         return target;
     }
 

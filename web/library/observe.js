@@ -1,8 +1,11 @@
 import { checkArgument } from "./errors.js";
+import { Guess } from "./guesses.js";
+import { field } from "./merge.js";
 import { isContainer, Mirror, visit } from "./mirror.js";
-import { assignments, define, read } from "./tree.js";
+import { Recent } from "./recent.js";
+import { assignments, read } from "./tree.js";
 import { UnobservedValues } from "./unobserved.js";
-import { encodeValue } from "./values.js";
+import { define, encodeValue, isPlainObject } from "./values.js";
 import { changeTogether } from "./watchable.js";
 
 /** @typedef {import("./values.js").Value} Value */
@@ -11,7 +14,8 @@ const ARRAY_MUTATORS = ["copyWithin", "fill", "pop", "push", "reverse", "shift",
 
 /**
  * Returns an object that always has a map's contents, and whose assignments replicate, at any depth. Concurrent writes
- * to different fields are all kept. An array is one value, of which the latest write wins.
+ * to different fields are all kept. An array is one value, of which the latest write wins. A default, as in
+ * `state.items ??= []`, never replaces what a peer has.
  *
  * An assignment has no promise, so a write that fails is undone and becomes an unhandled rejection.
  * @template {object} [State=Record<string, Value>]
@@ -33,6 +37,31 @@ export async function observe(map) {
      * @type {{ target: object, name: string | symbol } | undefined}
      */
     let missed;
+    /**
+     * For each object: the fields that the program has just looked for in vain, and how it has read all of them.
+     * @type {Recent<object, { absent: Set<string>, source?: import("./tree.js").Manner["source"] }>}
+     */
+    let reads = new Recent();
+    const readsOf = (/** @type {object} */ target) => reads.get(target) ?? reads.note(target, { absent: new Set() });
+
+    /** @type {(target: any, name: string | symbol) => any} */
+    function lookUp(target, name) {
+        if (name in current(target) || typeof name !== "string" || name === "then") return target;
+        if (name === "toJSON") readsOf(target).source = "read";
+        else readsOf(target).absent.add(name);
+        return target;
+    }
+
+    /** @type {(target: any, name: string, value: Value) => import("./tree.js").Manner} */
+    function mannerOf(target, name, value) {
+        const [{ absent, source }, former] = [readsOf(target), field(target, name)];
+        // One missing field, such as `isInitialised`, may stand for several.
+        const isGuess = absent.size > 0 || source === "copied";
+        if (isContainer(value)) absent.delete(name);
+        if (!isPlainObject(former)) return { isGuess, source: "read" };
+        const keepsObject = Object.entries(former).some(([key, inner]) => isContainer(inner) && inner === field(value, key));
+        return { source: keepsObject ? "copied" : reads.get(former)?.source };
+    }
 
     /** @type {(value: object, target: any, name: string | symbol) => void} */
     function watchUnobserved(value, target, name) {
@@ -65,9 +94,9 @@ export async function observe(map) {
 
     /**
      * Changes an object of the mirror, and writes that field, or the outermost array around it.
-     * @type {(target: any, name: string, change: () => unknown) => any}
+     * @type {(target: any, name: string, change: () => unknown, manner?: import("./tree.js").Manner) => any}
      */
-    function write(target, name, change) {
+    function write(target, name, change, manner = { source: "read" }) {
         const paths = mirror.pathsTo(current(target));
         checkArgument(
             paths.length > 0 || !mirror.wasDropped(target),
@@ -79,9 +108,11 @@ export async function observe(map) {
         const replaced = prefixes.flatMap((prefix) => mirror.beginChange(prefix));
         const [result, values] = [change(), Object.create(null)];
         for (const prefix of prefixes)
-            Object.assign(values, assignments(map, prefix, mirror.storedValue(prefix).value, false));
+            Object.assign(values, assignments(map, prefix, mirror.storedValue(prefix).value, manner));
         // What cannot be stored throws at the assignment.
-        for (const leaf of Object.values(values)) if (leaf !== undefined) encodeValue(leaf);
+        for (const leaf of Object.values(values)) if (leaf !== undefined && !(leaf instanceof Guess)) encodeValue(leaf);
+        const earlierReads = reads;
+        reads = new Recent();
         // Watchers run afterwards, so only this write changes the map, and the rest of the mirror stays current.
         changeTogether(() => {
             const before = changeCount;
@@ -91,6 +122,8 @@ export async function observe(map) {
             for (const prefix of prefixes) mirror.updateAt(prefix, read(map, prefix));
             mirroredCount = changeCount;
         });
+        // What they have read says nothing about the program's next assignment.
+        reads = earlierReads;
         return result;
     }
 
@@ -100,11 +133,12 @@ export async function observe(map) {
         const adopted = adopt(value, current(target));
         // As in `state.todos = state.todos || {}`, which must not replace the object.
         if (isContainer(adopted) && adopted === target[name]) return true;
-        write(target, name, () => {
+        const change = () => {
             if (value === undefined) delete target[name];
             else if (Object.hasOwn(target, name)) target[name] = adopted;
             else define(target, name, adopted);
-        });
+        };
+        write(target, name, change, mannerOf(target, name, adopted));
         // After any other assignment, the caller may well reuse its own object.
         if (missed?.target === target && missed?.name === name && typeof value === "object" && value !== null)
             watchUnobserved(value, target, name);
@@ -122,7 +156,7 @@ export async function observe(map) {
     /** @type {ProxyHandler<any>} */
     const handler = {
         get(target, name) {
-            const value = current(target)[name];
+            const value = lookUp(target, name)[name];
             if (!value) missed = { target, name };
             if (value instanceof Uint8Array) watchUnobserved(value, target, name);
             if (Object.hasOwn(target, name)) return view(value);
@@ -133,20 +167,16 @@ export async function observe(map) {
         deleteProperty: (target, name) => set(target, name, undefined),
         defineProperty: () => false,
         preventExtensions: () => false,
-        has: (target, name) => name in current(target),
-        // Fields are sorted, so that all peers list them alike.
-        ownKeys: (target) =>
-            Reflect.ownKeys(
-                Array.isArray(current(target))
-                    ? target
-                    : Object.fromEntries(
-                          Object.keys(target)
-                              .sort()
-                              .map((name) => [name, 0]),
-                      ),
-            ),
+        has: (target, name) => name in lookUp(target, name),
+        ownKeys(target) {
+            if (Array.isArray(current(target))) return Reflect.ownKeys(target);
+            readsOf(target).source ??= "copied";
+            // Fields are sorted, so that all peers list them alike.
+            const names = Object.keys(target).sort();
+            return Reflect.ownKeys(Object.fromEntries(names.map((name) => [name, 0])));
+        },
         getOwnPropertyDescriptor(target, name) {
-            const descriptor = Reflect.getOwnPropertyDescriptor(current(target), name);
+            const descriptor = Reflect.getOwnPropertyDescriptor(lookUp(target, name), name);
             return descriptor && { ...descriptor, value: view(descriptor.value) };
         },
     };

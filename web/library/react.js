@@ -65,7 +65,8 @@ export function useValue(source) {
 }
 
 /**
- * Like `useState`, for a key of `room.state`. `initial` is shown while the key has no value, and is not written.
+ * Like `useState`, for a key of `room.state`. `initial` is shown while the key has no value. It is a default, so
+ * a change to it is merged into a value that arrives later.
  * @template State
  * @param {Room | undefined} room
  * @param {string} key
@@ -78,7 +79,7 @@ export function useSharedState(room, key, initial) {
     const set = useCallback(
         async (/** @type {Value} */ next) => {
             if (!room) throw new MeshError("closed", "the room has not been joined yet");
-            await room.state.set(key, typeof next === "function" ? next(read()) : next);
+            await room.state.setFrom(key, typeof next === "function" ? next(read()) : next, fallback);
         },
         [room, key],
     );

@@ -1,11 +1,15 @@
 // Texts and lists. Own edits show at once, and are undone if they fail. Each resolves once it is durable.
+import { mergeContext } from "./conflicts.js";
 import { Cursor } from "./cursor.js";
-import { differingRange, splitsCharacter } from "./diff.js";
+import { splitsCharacter } from "./diff.js";
 import { checkArgument } from "./errors.js";
+import { LAYOUT_VERSION } from "./generations.js";
 import { History } from "./history.js";
-import { applySplices, fromSplices, OperationQueue } from "./operations.js";
+import { isItemMark, losingItems, move, placeAt, removal, rowChanges, rowsOf, update } from "./list-items.js";
+import { applySplices, compose, fromSplices, OperationQueue, toSplices } from "./operations.js";
+import { textDifference } from "./text-diff.js";
 import { bindField } from "./text-field.js";
-import { checkName, decodeValue, encodeValue } from "./values.js";
+import { checkName, decodeValue, encodeValue, isPlainObject } from "./values.js";
 import { Watchable } from "./watchable.js";
 
 /** @typedef {import("./address.js").Address} Address */
@@ -29,6 +33,7 @@ import { Watchable } from "./watchable.js";
  * @property {import("./host-client.js").HostClient} host
  * @property {(follower: Follower) => () => void} follow
  * @property {(splices: Splice[], origin: object) => Promise<void>} apply The splices must ascend.
+ * @property {(index: number) => number} [shownIndex] These indices count the marks of a list; that of `value` does not.
  */
 
 /**
@@ -48,6 +53,17 @@ export class Sequence extends Watchable {
     #lastChange = {};
     /** @type {Set<Follower>} */
     #followers = new Set();
+    /**
+     * What the core has. That is `value`, unless a list has the marks of updates or moves.
+     * @type {any}
+     */
+    #elements;
+    /**
+     * The items of such a list.
+     * @type {import("./list-items.js").Row[] | undefined}
+     */
+    #rows;
+    #address;
     #empty;
     #codec;
 
@@ -60,7 +76,8 @@ export class Sequence extends Watchable {
     constructor(address, type, empty, codec) {
         super(empty, address.host);
         this.#host = address.host;
-        this.#empty = empty;
+        this.#address = address;
+        this.#elements = this.#empty = empty;
         this.#codec = codec;
         /**
          * @protected
@@ -68,6 +85,7 @@ export class Sequence extends Watchable {
          */
         this.editor = {
             host: address.host,
+            shownIndex: (index) => this.#shownIndex(index),
             follow: (follower) => (this.#followers.add(follower), () => void this.#followers.delete(follower)),
             apply: async (splices, origin) => {
                 const encoded = splices.map((splice) => ({ ...splice, inserted: codec.encode(splice.inserted) }));
@@ -89,6 +107,7 @@ export class Sequence extends Watchable {
                 this.#host.report(error);
             });
         address.watchDeletion(() => this.#clear());
+        address.deletions.add(address, (changes) => this.#remnant(changes), true);
     }
 
     /**
@@ -116,7 +135,8 @@ export class Sequence extends Watchable {
     position(index) {
         return this.inOrder(() => {
             this.#check({ index, removed: 0, inserted: this.#empty });
-            return this.#host.request((call) => ["sequence.position", this.#watch, this.#queue.send(), call, index]);
+            const place = this.#rows && index > 0 ? this.#rows[index - 1].place + 1 : index;
+            return this.#host.request((call) => ["sequence.position", this.#watch, this.#queue.send(), call, place]);
         });
     }
 
@@ -130,8 +150,10 @@ export class Sequence extends Watchable {
         return this.inOrder(() =>
             this.#host.request(
                 (call) => ["sequence.locate", this.#watch, position, call],
-                (reply) =>
-                    reply ? new Cursor(this.#queue.receiveIndex(reply, reply.index), this.#lastChange) : undefined,
+                (reply) => {
+                    if (!reply) return undefined;
+                    return new Cursor(this.#shownIndex(this.#queue.receiveIndex(reply, reply.index)), this.#lastChange);
+                },
             ),
         );
     }
@@ -151,8 +173,48 @@ export class Sequence extends Watchable {
         return this.inOrder(() => {
             const splice = make();
             this.#check(splice);
-            return this.#send([splice]);
+            const [{ index, removed }, rows] = [splice, this.#rows];
+            if (!rows) return this.#send([splice]);
+            if (removed > 0) return this.#send(removal(this.#elements, rows.slice(index, index + removed)));
+            return this.#send([{ ...splice, index: placeAt(this.#elements, rows, index) }]);
         });
+    }
+
+    /**
+     * Applies the splices that `make` returns for the elements of the core, if there is an item at each index.
+     * @protected
+     * @param {number[]} indices
+     * @param {(elements: any, writer: string) => Splice[]} make
+     * @returns {Promise<void>}
+     */
+    editElements(indices, make) {
+        return this.inOrder(() => {
+            for (const index of indices) this.#check({ index, removed: 1, inserted: this.#empty });
+            return this.#send(make(this.#elements, mergeContext(this.#host).id));
+        });
+    }
+
+    /** @param {number} index One among the elements. */
+    #shownIndex(index) {
+        return this.#rows?.filter(({ place }) => place < index).length ?? index;
+    }
+
+    /** @type {import("./deletions.js").Remnant} */
+    #remnant(changes) {
+        const delta = toSplices(changes.map(fromSplices).reduce(compose, []));
+        /** @type {Splice[]} */
+        const splices = [];
+        let [kept, end] = [this.#elements.slice(0, 0), 0];
+        for (const { index, inserted } of [...delta, { index: this.#elements.length, inserted: "" }]) {
+            splices.push({ index: end - kept.length, removed: index - end, inserted: this.#empty });
+            kept = kept.concat(this.#elements.slice(end, index));
+            end = index + inserted.length;
+        }
+        return {
+            hasShrunk: delta.some(({ removed }) => removed > 0),
+            lost: kept.length === 0 ? undefined : this.#rows ? rowsOf(kept).map(({ value }) => value) : kept,
+            remove: async () => this.#send(splices),
+        };
     }
 
     /**
@@ -162,6 +224,7 @@ export class Sequence extends Watchable {
     #send(splices, origin) {
         const changes = splices.filter(({ removed, inserted }) => removed > 0 || inserted.length > 0);
         if (changes.length === 0) return this.#lastWrite;
+        this.#address.checkWritable();
         const message = this.#queue.send(fromSplices(changes));
         const write = this.#host.track(this.#host.request((call) => ["sequence.edit", this.#watch, message, call]));
         const finish = () => void (this.#lastWrite === write && (this.#lastWrite = undefined));
@@ -173,8 +236,8 @@ export class Sequence extends Watchable {
     /** Follows the deletion of a map key above, so that later edits do not build on items that are gone. */
     #clear() {
         if (!this.isLoaded) return this.catchUp();
-        if (this.value.length === 0 || this.#host.isStopped) return;
-        const all = { index: 0, removed: this.value.length, inserted: this.#empty };
+        if (this.#elements.length === 0 || this.#host.isStopped) return;
+        const all = { index: 0, removed: this.#elements.length, inserted: this.#empty };
         this.#host.post(["sequence.assume", this.#watch, this.#queue.send(fromSplices([all]))]);
         this.#apply([all], true);
     }
@@ -203,15 +266,34 @@ export class Sequence extends Watchable {
      * @param {Promise<void>} [write]
      */
     #apply(splices, local, origin, write) {
+        if (splices.length === 0) return;
+        this.#address.deletions.note(this.#address, splices);
+        let changes = splices.map(({ index, removed, inserted }) => ({
+            index,
+            removed,
+            inserted: inserted.length > 0 ? this.#codec.decode(inserted) : this.#empty,
+            local,
+        }));
+        if (changes.some(({ inserted }) => Array.isArray(inserted) && inserted.some(isItemMark)))
+            this.#rows ??= rowsOf(this.#elements);
+        const versions = changes.map((change) => {
+            for (const follower of this.#followers) follower(change, this.#elements, origin, write);
+            return (this.#elements = applySplices(this.#elements, [change]));
+        });
+        const before = this.#rows;
+        if (before) {
+            this.#host.tell("layout", LAYOUT_VERSION);
+            const rows = (this.#rows = rowsOf(this.#elements));
+            changes = rowChanges(before, rows, changes).map((change) => ({ ...change, local }));
+            for (const lost of local ? [] : losingItems(before, rows, this.#elements)) this.#address.reportLoss(lost);
+        }
         /** @type {any} */
         let items = this.value;
         this.publishAll(
-            splices.map(({ index, removed, inserted: encoded }) => {
-                const inserted = encoded.length > 0 ? this.#codec.decode(encoded) : this.#empty;
-                const change = { index, removed, inserted, local };
+            changes.map((change, number) => {
+                const { index, removed, inserted } = change;
                 this.#lastChange = this.#lastChange.next = { index, removed, added: inserted.length };
-                for (const follower of this.#followers) follower(change, items, origin, write);
-                items = applySplices(items, [change]);
+                items = before ? applySplices(items, [change]) : versions[number];
                 return [items, change];
             }),
         );
@@ -253,6 +335,32 @@ export class List extends Sequence {
         const inserted = LIST_CODEC.encode(values);
         await this.edit(() => ({ index: this.value.length, removed: 0, inserted }));
     }
+
+    /**
+     * Changes an item, which keeps its identity. Concurrent updates of different fields are all kept.
+     * @param {number} index
+     * @param {Element | Partial<Element>} value For an object, the fields to write; `undefined` deletes one. Any other
+     *     value replaces the item's.
+     */
+    async update(index, value) {
+        // The edit may have to wait for the stored value, and the caller may change its object meanwhile.
+        const copy = decodeValue(encodeValue(value));
+        const change = isPlainObject(value) ? { ...value, ...copy } : copy;
+        await this.editElements([index], (elements, writer) => update(elements, rowsOf(elements)[index], writer, change));
+    }
+
+    /**
+     * Moves an item, together with concurrent updates of it. Of concurrent moves, one counts.
+     * @param {number} from
+     * @param {number} to The index that it has afterwards.
+     */
+    move(from, to) {
+        return this.editElements([from, to], (elements, writer) => {
+            const rows = rowsOf(elements);
+            const place = placeAt(elements, rows, to > from ? to + 1 : to);
+            return from === to ? [] : move(elements, rows[from], writer, place);
+        });
+    }
 }
 
 /**
@@ -285,13 +393,13 @@ export class SharedText extends Sequence {
     }
 
     /**
-     * Replaces only the range in which `text` differs from `value`, so that concurrent edits elsewhere are kept.
+     * Replaces only the parts in which `text` differs from `value`, so that concurrent edits elsewhere are kept.
      * @param {string} text
      * @param {number} [caret] Where the user's change ends in `text`.
      */
     async set(text, caret) {
         checkName(text, "a text");
-        await this.edit(() => differingRange(this.value, text, caret));
+        await this.editElements([], (before) => textDifference(before, text, caret));
     }
 
     /**

@@ -2,6 +2,7 @@
 import { checkArgument, checkedOptions, MeshError } from "./errors.js";
 import { KeyValue } from "./key-value.js";
 import { OrderedCalls } from "./ordered-calls.js";
+import { Overwrites } from "./overwrites.js";
 import { checkName, decodeValue, encodeValue, fromUTF8, toUTF8 } from "./values.js";
 import { beginWatch, checkWatcher } from "./watches.js";
 
@@ -14,19 +15,21 @@ const DHT_VALUE_LIMIT = 256 * 1024;
 
 /** The room's values by key, which gossip spreads to every node. */
 export class SharedState extends KeyValue {
-    #host;
-
     /** @param {HostClient} host */
     constructor(host) {
-        super((assignments) => {
+        const overwrites = new Overwrites(host);
+        /** @param {import("./key-value.js").Assignment[]} assignments */
+        const write = (assignments) => {
             // The core writes each key by itself, and so would refuse a new value after it has deleted the old ones.
             for (const [key, value] of assignments) {
                 if (toUTF8(key).length > KEY_LIMIT || (value?.length ?? 0) > VALUE_LIMIT)
                     throw new MeshError("too-large", "in shared state, a key has at most 512 bytes and a value 24 KiB");
             }
-            return host.track(Promise.all(assignments.map(([key, value]) => host.call("state.set", { key, value }))));
-        });
-        this.#host = host;
+            const notes = assignments.flatMap((assignment) => overwrites.notesFor(assignment));
+            const all = [...notes.filter(([key]) => toUTF8(key).length <= KEY_LIMIT), ...assignments];
+            return host.track(Promise.all(all.map(([key, value]) => host.call("state.set", { key, value }))));
+        };
+        super(write, undefined, overwrites);
         /** @type {import("./key-value.js").Assignment[]} */
         const received = [];
         // Those that arrive together are one change.
@@ -39,10 +42,6 @@ export class SharedState extends KeyValue {
             flush();
             this.markLoaded();
         });
-    }
-
-    noteIdentities() {
-        this.#host.tell("identities");
     }
 }
 

@@ -12,27 +12,42 @@ import { fromUTF8 } from "./values.js";
  */
 export class SharedMap extends KeyValue {
     #address;
-    /** @type {string[]} */
-    #keysWithoutValue = [];
+    /** @type {Set<string>} */
+    #keysWithoutValue = new Set();
 
     /** @param {import("./address.js").Address} address */
     constructor(address) {
         super(
             (assignments) =>
-                address.edit(assignments.map(([key, bytes]) => (bytes ? [[key], "write", bytes] : [[], "clear", key]))),
+                address.edit(
+                    assignments.map(([key, bytes]) =>
+                        bytes ? [[key], "write", bytes] : [[], "clear", key, this.#keysWithoutValue.has(key)],
+                    ),
+                ),
             address.host,
+            address,
         );
+        address.deletions.add(address, ([[before, keys] = [this.value, []]]) => {
+            const [former, present] = [Object.entries(before), new Set(this.keys())];
+            const kept = former.filter(([key, value]) => this.value[key] === value);
+            return {
+                hasShrunk: kept.length < former.length || keys.some((/** @type {string} */ key) => !present.has(key)),
+                lost: kept.length > 0 ? Object.fromEntries(kept) : undefined,
+                remove: () => this.assign(Object.fromEntries(kept.map(([key]) => [key, undefined]))),
+            };
+        });
         address.watchDeletion((deletion) => this.clearDuring(deletion));
         this.#address = address;
         address.watch(
             "map",
             (/** @type {[Uint8Array, Uint8Array | null][]} */ entries) => {
-                const before = JSON.stringify(this.#keysWithoutValue);
-                this.#keysWithoutValue = entries.filter(([, bytes]) => !bytes).map(([key]) => fromUTF8(key));
+                const before = [...this.#keysWithoutValue];
+                if (address.names.length > 1) address.deletions.note(address, [this.value, before]);
+                this.#keysWithoutValue = new Set(entries.filter(([, bytes]) => !bytes).map(([key]) => fromUTF8(key)));
                 this.confirm(
                     entries.map(([key, bytes]) => [fromUTF8(key), bytes]),
                     true,
-                    JSON.stringify(this.#keysWithoutValue) !== before,
+                    JSON.stringify([...this.#keysWithoutValue]) !== JSON.stringify(before),
                 );
                 this.markLoaded();
             },
@@ -40,21 +55,17 @@ export class SharedMap extends KeyValue {
         );
     }
 
-    noteIdentities() {
-        this.#address.host.tell("identities");
-    }
-
     /**
      * Whether a key has a value or holds another CRDT.
      * @param {string} key
      */
     has(key) {
-        return super.has(key) || (this.#keysWithoutValue.includes(key) && !this.isBeingDeleted(key));
+        return super.has(key) || (this.#keysWithoutValue.has(key) && !this.isBeingDeleted(key));
     }
 
     /** The keys that have a value or hold another CRDT. */
     keys() {
-        const others = this.#keysWithoutValue.filter((key) => !this.isBeingDeleted(key));
+        const others = [...this.#keysWithoutValue].filter((key) => !this.isBeingDeleted(key));
         return [...new Set([...super.keys(), ...others])].sort();
     }
 

@@ -1,6 +1,6 @@
 // Nested objects in a flat map. Each field is one key, so that concurrent writes to different fields are all kept. An
-// array is one value. An object that begins empty takes the generation that every node would choose, so that two nodes
-// which both create it get the same one.
+// array is one value. An object that begins empty or as a default is a guess, and takes the generation that every node
+// would choose.
 import {
     DELETED,
     escaped,
@@ -9,10 +9,13 @@ import {
     isGeneration,
     MARK,
     presentedValue,
+    unescaped,
     withoutGenerations,
 } from "./generations.js";
+import { Guess, newStamp } from "./guesses.js";
 import { randomBytes } from "./keys.js";
-import { isPlainObject, toHex } from "./values.js";
+import { field, isSame } from "./merge.js";
+import { define, isPlainObject, toHex } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 /** @typedef {import("./key-value.js").KeyValue} KeyValue */
@@ -27,8 +30,26 @@ import { isPlainObject, toHex } from "./values.js";
  * @property {boolean} [wasCurrent] Whether this is a generation that its object has had on this node.
  */
 
+/**
+ * How a value is written. Without any of these, it replaces the former one.
+ * @typedef {object} Manner
+ * @property {boolean} [merges] An object keeps its identity, and the fields that the value lacks.
+ * @property {boolean} [isUnique] No other node writes this key.
+ * @property {boolean} [isGuess] The program has looked for a value, so where there is none, this one is a default.
+ * @property {"read" | "copied"} [source] The program has read the former value, or has made this one of its fields.
+ */
+
+/** @typedef {{ generation: string | undefined, objects: string[], guessed?: string }} Identity */
+
+/**
+ * Those of the objects that `read` returns.
+ * @type {WeakMap<object, Identity>}
+ */
+export const identities = new WeakMap();
+
 /** @type {WeakMap<KeyValue, Tree>} */
 const trees = new WeakMap();
+const EMPTY_OBJECT = new Guess(undefined);
 
 /** @param {KeyValue} map */
 function treeOf(map) {
@@ -51,18 +72,20 @@ export function read(map, path) {
  * @param {KeyValue} map
  * @param {string[]} path
  * @param {Value} value `undefined` deletes.
- * @param {boolean} merges Whether an object keeps its identity, and the fields that `value` lacks.
+ * @param {Manner} manner
  */
-export function assignments(map, path, value, merges) {
-    return Object.fromEntries(treeOf(map).assignments(path, value, merges));
+export function assignments(map, path, value, manner) {
+    return Object.fromEntries(treeOf(map).assignments(path, value, manner));
 }
 
 class Tree {
     /** @type {Branch} */
     #root = { key: "", stored: {}, children: new Map() };
+    #map;
 
     /** @param {KeyValue} map */
     constructor(map) {
+        this.#map = map;
         map.followKeys((key, stored) => {
             const names = key.split("/");
             this.#store(names, stored);
@@ -88,20 +111,13 @@ class Tree {
     /**
      * @param {string[]} path
      * @param {Value} value
-     * @param {boolean} merges
+     * @param {Manner} manner
      */
-    assignments(path, value, merges) {
+    assignments(path, value, manner) {
         /** @type {Map<string, Value>} */
         const result = new Map();
-        if (path.length === 0) {
-            const former = merges ? [] : Object.keys(this.read([])).map((name) => [name, undefined]);
-            for (const [name, inner] of new Map(
-                /** @type {[string, Value][]} */ ([...former, ...Object.entries(value ?? {})]),
-            ))
-                this.#write(this.#child(this.#root, escaped(name)), inner, merges, result);
-            return result;
-        }
-        this.#writeIn(this.#root, path, value, merges, result);
+        if (path.length > 0) this.#writeIn(this.#root, path, value, manner, result);
+        else this.#writeFields(this.#root, value ?? {}, manner, result);
         return result;
     }
 
@@ -195,6 +211,10 @@ class Tree {
             const value = this.#valueOf(this.#child(fields, name));
             if (value !== undefined) ((isObject = true), define(object, unescaped(name), value));
         }
+        if (isObject) {
+            const { objects, guessed } = this.#map.guessesAt(branch.key);
+            identities.set(object, { generation: this.#generationOf(branch), objects, guessed });
+        }
         return (branch.cache = { value: isObject ? object : branch.stored }).value;
     }
 
@@ -216,12 +236,14 @@ class Tree {
      * Returns the branch for the fields of the object at a key, and creates an empty object if there is none.
      * @param {Branch} branch
      * @param {Map<string, Value>} result
+     * @param {Guess} [guess] Stands for a new object, unless no other node can have one there.
      * @returns {Branch}
      */
-    #open(branch, result) {
+    #open(branch, result, guess) {
         if (isPlainObject(branch.stored)) return this.#fieldsOf(branch) ?? branch;
         const generation = (this.#isObject(branch) ? this.#generationOf(branch) : this.#nextGeneration(branch)) ?? "";
-        mark(branch, generation, result);
+        if (guess && isVacant(branch)) result.set(branch.key, guess);
+        else mark(branch, generation, result);
         return generation ? this.#child(branch, generation) : branch;
     }
 
@@ -230,45 +252,80 @@ class Tree {
      * @param {Branch} branch
      * @param {string[]} path
      * @param {Value} value
-     * @param {boolean} merges
+     * @param {Manner} manner
      * @param {Map<string, Value>} result
      */
-    #writeIn(branch, path, value, merges, result) {
+    #writeIn(branch, path, value, manner, result) {
         const [name, ...rest] = path;
-        let child = this.#child(this.#open(branch, result), escaped(name));
+        let child = this.#child(this.#open(branch, result, EMPTY_OBJECT), escaped(name));
         const deletion = this.#deletionOf(child);
         const inline = deletion.stored === undefined ? field(inlineFields(branch), name) : undefined;
         if (inline !== undefined && rest.length === 0 && value === undefined) result.set(deletion.key, newGeneration());
         // The field's own key would hide what its object's key holds of it.
-        if (isPlainObject(inline) && (rest.length > 0 || merges) && this.#valueOf(child) === undefined) {
+        if (isPlainObject(inline) && (rest.length > 0 || manner.merges) && this.#valueOf(child) === undefined) {
             result.set(child.key, inline);
             child = { ...child, stored: inline, cache: undefined };
         }
-        if (rest.length === 0) this.#write(child, value, merges, result);
-        else if (value !== undefined || this.#isObject(child)) this.#writeIn(child, rest, value, merges, result);
+        if (rest.length === 0) this.#write(child, value, manner, result);
+        else if (value !== undefined || this.#isObject(child)) this.#writeIn(child, rest, value, manner, result);
+    }
+
+    /**
+     * Writes the fields of an object that keeps its identity.
+     * @type {(branch: Branch, value: Value, manner: Manner, result: Map<string, Value>) => void}
+     */
+    #writeFields(branch, value, manner, result) {
+        for (const name of Object.keys({ ...(manner.merges ? {} : this.#valueOf(branch)), ...value }))
+            this.#writeIn(branch, [name], field(value, name), manner, result);
+    }
+
+    /**
+     * Writes a value where there is none, and with a stamp as a default.
+     * @type {(branch: Branch, value: Value, result: Map<string, Value>, stamp?: string) => void}
+     */
+    #create(branch, value, result, stamp) {
+        if (value === undefined) return;
+        if (!isPlainObject(value)) return void result.set(branch.key, stamp ? new Guess(value, stamp) : value);
+        const fields = this.#open(branch, result, stamp ? new Guess(undefined, stamp) : undefined);
+        for (const [name, inner] of Object.entries(value))
+            this.#create(this.#child(fields, escaped(name)), inner, result, stamp);
+    }
+
+    /** @type {(branch: Branch, value: Value, manner: Manner, result: Map<string, Value>) => void} */
+    #write(branch, value, manner, result) {
+        const { merges, isUnique, isGuess, source } = manner;
+        const [wasObject, isEmpty] = [this.#isObject(branch), isSame(value, {})];
+        const isNew = value !== undefined && !wasObject && isVacant(branch);
+        if (isUnique) return this.#create(branch, value, result);
+        if (isNew && !isEmpty && ((isGuess && !(merges && isPlainObject(value))) || isSame(value, [])))
+            return this.#create(branch, value, result, newStamp(value));
+        if (isPlainObject(value) && (merges || (isEmpty && !wasObject))) {
+            this.#open(branch, result, EMPTY_OBJECT);
+            return this.#writeFields(branch, value, { merges: true, isGuess }, result);
+        }
+        if (source && value !== undefined) {
+            const former = this.#valueOf(branch);
+            // The program may have changed a stored Uint8Array in place.
+            if (!wasObject && !(value instanceof Uint8Array) && isSame(former, value)) return;
+            if (wasObject && isPlainObject(value) && isRevision(former, value, source))
+                return this.#writeFields(branch, value, { isGuess: true, source: "copied" }, result);
+        }
+        this.#replace(branch, value, result);
     }
 
     /**
      * The keys of shared state reach peers one by one, so the new ones come first.
-     * @param {Branch} branch
-     * @param {Value} value
-     * @param {boolean} merges
-     * @param {Map<string, Value>} result
+     * @type {(branch: Branch, value: Value, result: Map<string, Value>) => void}
      */
-    #write(branch, value, merges, result) {
-        const wasObject = this.#isObject(branch);
+    #replace(branch, value, result) {
+        const [wasObject, deletion] = [this.#isObject(branch), this.#deletionOf(branch)];
         const entries = isPlainObject(value) ? Object.entries(value) : undefined;
-        if (entries && (merges || (entries.length === 0 && !wasObject))) {
-            this.#open(branch, result);
-            for (const [name, inner] of entries) this.#writeIn(branch, [name], inner, true, result);
-            return;
-        }
-        const deletion = this.#deletionOf(branch);
-        if (entries) {
+        // Clearing a guessed object must not clear the one that it stands for.
+        if (entries?.length === 0 && this.#map.guessesAt(branch.key).guessed) result.set(branch.key, EMPTY_OBJECT);
+        else if (entries) {
             const generation = newGeneration();
             const fields = this.#child(branch, generation);
-            for (const [name, inner] of entries)
-                if (inner !== undefined) this.#write(this.#child(fields, escaped(name)), inner, true, result);
+            for (const [name, inner] of entries) this.#create(this.#child(fields, escaped(name)), inner, result);
             mark(branch, generation, result);
         }
         if (wasObject && ["", this.#nextGeneration(branch)].includes(this.#generationOf(branch) ?? ""))
@@ -278,6 +335,23 @@ class Tree {
         if (value === undefined) result.set(withoutGenerations(branch.key), undefined);
         for (const parent of [branch, deletion]) removeBelow(parent, result);
     }
+}
+
+/** @param {Branch} branch */
+function isVacant({ stored, children }) {
+    return stored === undefined && !children.has(ID);
+}
+
+/**
+ * Whether an object is a changed copy of the former one, and not another thing in its place.
+ * @type {(former: Value, value: Value, source: Manner["source"]) => boolean}
+ */
+function isRevision(former, value, source) {
+    const names = Object.keys(former);
+    const isCollection = names.every((name) => former[name] && typeof former[name] === "object");
+    if (isCollection || isSame(former, value)) return true;
+    if (!isSame(former.id, value.id) || (source === "read" && !identities.get(former)?.guessed)) return false;
+    return names.length === 1 || names.some((name) => isSame(former[name], field(value, name)));
 }
 
 /** @param {Branch} branch */
@@ -318,30 +392,4 @@ function removeBelow(parent, result) {
  */
 function inlineFields({ stored }) {
     return isPlainObject(stored) ? presentedValue(stored) : {};
-}
-
-/** @param {string} name */
-function unescaped(name) {
-    return name.replaceAll("~1", "/").replaceAll("~0", "~");
-}
-
-/**
- * Defines a field, so that a peer's key `__proto__` is one like any other.
- * @param {object} object
- * @param {string} name
- * @param {Value} value
- */
-export function define(object, name, value) {
-    Object.defineProperty(object, name, { value, enumerable: true, configurable: true, writable: true });
-    return value;
-}
-
-/**
- * @param {Value} parent
- * @param {string} name
- */
-export function field(parent, name) {
-    return (isPlainObject(parent) || Array.isArray(parent)) && Object.hasOwn(parent, name)
-        ? /** @type {Value} */ (parent)[name]
-        : undefined;
 }

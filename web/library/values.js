@@ -72,6 +72,26 @@ export function toHex(bytes) {
     return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
+/**
+ * Returns eight hexadecimal digits, which tell values apart but are no protection. Source: the hash FNV-1a.
+ * @param {Uint8Array} bytes
+ */
+export function digestOf(bytes) {
+    const hash = bytes.reduce((sum, byte) => Math.imul(sum ^ byte, 0x01000193), 0x811c9dc5);
+    return (hash >>> 0).toString(16).padStart(8, "0");
+}
+
+/**
+ * Defines a field, so that a peer's key `__proto__` is one like any other.
+ * @param {object} object
+ * @param {string} name
+ * @param {Value} value
+ */
+export function define(object, name, value) {
+    Object.defineProperty(object, name, { value, enumerable: true, configurable: true, writable: true });
+    return value;
+}
+
 /** @param {string} hex */
 export function fromHex(hex) {
     return Uint8Array.from(hex.match(/../g) ?? [], (pair) => parseInt(pair, 16));

@@ -180,6 +180,7 @@ export function drawFeature(draw, key) {
         key,
         kind,
         isOneValue,
+        samples: hasDefault ? choices.samples : [],
         title: hasDefault ? `${kind} ${JSON.stringify(choices)}` : kind,
         open({ library, room, isOlder }, isFirstEver) {
             const map = choices.isInState ? room.state : room.channel("doc").map("app");

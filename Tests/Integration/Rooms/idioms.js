@@ -30,7 +30,6 @@ const older = process.env.MESH_OLDER_LIBRARY && (await load(process.env.MESH_OLD
 
 class Visits {
     devices = [];
-    reported = new Set();
     errors = new Set();
     log = [];
     count = 0;
@@ -49,8 +48,10 @@ class Visits {
         room.on("error", ({ code }) => this.errors.add(code));
         room.on("signal", ({ text, to }) => this.devices.find((peer) => peer.room.key === to).room.receiveSignal(text));
         try {
-            room.on("conflict", ({ lost }) => {
-                for (const word of JSON.stringify(lost).split(/\W+/)) this.reported.add(word);
+            room.on("conflict", ({ path, lost, isDefault }) => {
+                const intentions = this.intentions[path.join().match(/f(\d)/)[1]];
+                intentions.hasConflict ||= !isDefault;
+                for (const word of JSON.stringify(lost).split(/\W+/)) intentions.reported.add(word);
             });
         } catch {
             // An earlier library has no such event.
@@ -61,7 +62,10 @@ class Visits {
     async open(device, isFirstEver = false) {
         device.dialogs = [];
         device.views = await Promise.all(this.features.map((feature) => feature.open(device, isFirstEver)));
-        for (const intentions of this.intentions) intentions.note(device, { verb: "open", isFirstEver });
+        for (const intentions of this.intentions) {
+            const written = isFirstEver ? wordsOf(intentions.feature.samples) : [];
+            intentions.note(device, { verb: "open", isFirstEver, written });
+        }
     }
 
     async visit() {
@@ -142,6 +146,8 @@ class Visits {
                 device.dialogs[number] = undefined;
             }
         } else {
+            // A page closes the dialog of an item that it removes itself.
+            if (verb === "remove" && device.dialogs[number]?.name === name) device.dialogs[number] = undefined;
             record({ edit, move: {}, remove: { removed: wordsOf([item]) }, clear: { removed: wordsOf(items) } }[verb]);
             await view[verb](item, verb === "move" ? draw.below(items.length) : note);
         }
@@ -166,7 +172,7 @@ class Visits {
         const expected = screens[this.devices.findIndex(({ isOlder }) => !isOlder)];
         const faults = this.intentions.flatMap((intentions, number) => {
             try {
-                intentions.check(expected[number], this.reported, this.platform.note);
+                intentions.check(expected[number], this.platform.note);
                 for (const [index, { isOlder, name }] of this.devices.entries()) {
                     const isSame = isDeepStrictEqual(screens[index][number], expected[number]);
                     assert.ok(isSame || (isOlder && this.errors.has("version")), `diverged: ${name}`);

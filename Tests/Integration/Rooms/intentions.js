@@ -8,6 +8,9 @@ export const wordsOf = (items) => items.flatMap(({ name, note }) => [name, ...(n
 const areConcurrent = (one, other) => one !== other && !one.past.has(other) && !other.past.has(one);
 
 export class Intentions {
+    /** The words of all losing values, and whether one was more than a default. */
+    reported = new Set();
+    hasConflict = false;
     #acts = [];
 
     constructor(feature) {
@@ -41,8 +44,7 @@ export class Intentions {
         });
     }
 
-    /** `reported` has the words of all losing values. */
-    check(items, reported, note) {
+    check(items, note) {
         const shown = wordsOf(items);
         for (const item of items) {
             assert.ok(item.name && item.note, `fragment: nobody wrote ${JSON.stringify(item)}`);
@@ -59,11 +61,17 @@ export class Intentions {
                 note("items checked");
                 if (shown.includes(word)) continue;
                 assert.ok(hasRival, `lost: ${word}, with which no edit competes`);
-                assert.ok(reported.has(word) || act.device.isOlder, `unreported: ${word} has lost without an event`);
+                assert.ok(this.reported.has(word) || act.device.isOlder, `unreported: ${word} has lost silently`);
                 note("losing values");
             }
             if (hasRival && !["list", "text", "cards"].includes(this.feature.kind)) continue;
-            for (const word of act.removed) assert.ok(!shown.includes(word), `returned: ${word} was removed`);
+            // Each device makes a sample of its own, and cannot remove that of the first user before it has met it.
+            const isBinding = (word) => act.past.has(this.#acts[0]) || !wordsOf([SAMPLE]).includes(word);
+            for (const word of act.removed.filter(isBinding))
+                assert.ok(!shown.includes(word), `returned: ${word} was removed`);
         }
+        const edits = this.#acts.filter(({ verb, isFirstEver }) => verb !== "open" || isFirstEver);
+        const mayConflict = edits.some((one) => one.device.isOlder || edits.some((other) => areConcurrent(one, other)));
+        assert.ok(mayConflict || !this.hasConflict, "false alarm: an event without concurrent edits");
     }
 }

@@ -1,0 +1,129 @@
+// The rules for merging, in Node.js. The generator of Tests/Integration/Rooms/idioms.js covers their combinations.
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { applySplices } from "../../../web/library/operations.js";
+import { textDifference } from "../../../web/library/text-diff.js";
+import { isWellFormed } from "../../../web/library/values.js";
+import { dropLinks, RTCPeerConnection } from "../Rooms/stand-ins.js";
+import { seededRandom } from "./support/random.js";
+import { installLibrary } from "./support/site.js";
+
+const copy = (value) => JSON.parse(JSON.stringify(value));
+
+/** Returns the channels of two devices that have a link only during `meet`. */
+async function devices(t) {
+    writeFileSync(join(installLibrary(), "library.js"), 'export * from "mesh-room";');
+    const library = await import(join(installLibrary(), "library.js"));
+    const link = `http://localhost/#room=merging&secret=${"ab".repeat(32)}`;
+    const options = { persist: false, signalling: "manual", RTCPeerConnection };
+    const [rooms, conflicts] = [[await library.join(link, options), await library.join(link, options)], []];
+    for (const [index, room] of rooms.entries()) {
+        room.on("signal", ({ text }) => rooms[1 - index].receiveSignal(text));
+        room.on("conflict", (conflict) => conflicts.push(conflict));
+        t.defer(() => room.leave());
+    }
+    async function meet() {
+        await rooms[0].connect(rooms[1].key);
+        for (const room of [...rooms, ...rooms]) await room.sync({ peers: 1 });
+        const parted = rooms.map((room) => new Promise((resolve) => room.once("leave", resolve)));
+        dropLinks();
+        await Promise.all(parted);
+    }
+    return { ...library, docs: rooms.map((room) => room.channel("doc")), conflicts, meet };
+}
+
+export const tests = {
+    "the difference of two texts makes the second, and touches only what has changed"() {
+        const random = seededRandom(7);
+        const parts = ["a", "ab", "word", " ", " ", "\n", "\r\n", "😀", "😁", "中", "."];
+        const text = (length) => Array.from({ length }, () => parts[random(parts.length)]).join("");
+        for (const length of [...Array(500).keys()].map((number) => number % 30).concat(8000)) {
+            const [before, after] = [text(length), text(length + random(5))];
+            const splices = textDifference(before, after);
+            assert.equal(applySplices(before, splices), after);
+            assert.ok(splices.every(({ inserted }) => isWellFormed(inserted)));
+        }
+        for (const separator of ["\n", " ", ""]) {
+            const words = Array.from({ length: 3000 }, (_, number) => `w${number}`);
+            const changed = words.map((word, number) => (number % 10 ? word : `${word}X`));
+            const splices = textDifference(words.join(separator), changed.join(separator));
+            assert.deepEqual(
+                splices.map(({ removed, inserted }) => [removed, inserted]),
+                Array(300).fill([0, "X"]),
+            );
+        }
+    },
+
+    async "a list with updates and moves behaves like an array, with its changes, positions and history"(t) {
+        const [random, list] = [seededRandom(3), (await devices(t)).docs[0].list("list")];
+        const [history, versions, writes] = [list.history(), [[]], []];
+        let watched = [];
+        list.watch((_, change) => change && (watched = applySplices(watched, [change])));
+        await list.ready;
+        for (let step = 0; step < 150; step++) {
+            const model = [...versions.at(-1)];
+            const [from, to, kind] = [random(model.length), random(model.length), model.length ? random(5) : 0];
+            const value = [0, "a", null, [1], Uint8Array.of(step), { n: random(2) }][random(6)];
+            if (kind < 2) (model.splice(from, 0, value), writes.push(list.insert(from, value)));
+            if (kind === 2) (model.splice(from, 1), writes.push(list.delete(from)));
+            if (kind === 3) (model.splice(to, 0, ...model.splice(from, 1)), writes.push(list.move(from, to)));
+            if (kind === 4) writes.push(list.update(from, (model[from] = value)));
+            assert.deepEqual([list.value, watched], [model, model]);
+            versions.push(model);
+        }
+        await Promise.all(writes);
+        for (const index of list.value.keys()) assert.equal((await list.locate(await list.position(index))).index, index);
+        history.endStep();
+        await Promise.all([list.update(1, "changed"), list.move(1, 5), list.delete(0, 3)]);
+        history.undo();
+        assert.deepEqual(list.value, versions.at(-1));
+        for (const call of [() => list.move(0, 1000), () => list.update(-1, 1), () => list.update(0, new Date())])
+            await assert.rejects(call, { code: "bad-argument" });
+        await assert.rejects(list.update(0, "x".repeat(100_000)), { code: "too-large" });
+        assert.deepEqual([list.value, watched], Array(2).fill(versions.at(-1)));
+    },
+
+    async "equal items keep their identities, and a deleted map leaves no fragment"(t) {
+        const { docs, conflicts, meet } = await devices(t);
+        const [hers, his] = docs.map((doc) => doc.list("list"));
+        const [card, held] = docs.map((doc) => doc.map("cards").map("card"));
+        await Promise.all([hers.push({}, {}, {}), card.text("body").set("old"), held.text("body").ready]);
+        await meet();
+        await Promise.all([hers.delete(0), hers.update(0, { done: true }), hers.move(0, 1)]);
+        await Promise.all([his.update(0, { title: "gone" }), his.update(1, { title: "kept" }), his.move(1, 2)]);
+        await docs[0].map("cards").delete("card");
+        await Promise.all([held.text("body").insert(3, "typed"), held.set("n", 1), held.counter("likes").add(2)]);
+        await meet();
+        assert.deepEqual([hers.value, his.value], Array(2).fill([{}, { done: true, title: "kept" }]));
+        assert.deepEqual(Object.fromEntries(conflicts.map(({ path, lost }) => [path, lost])), {
+            list: { title: "gone" },
+            "cards,card": { n: 1 },
+            "cards,card,body": "typed",
+            "cards,card,likes": 2,
+        });
+        await assert.rejects(held.text("body").insert(0, "late"), /deleted by another writer/);
+        for (const doc of docs) assert.deepEqual(doc.map("cards").keys(), []);
+        await docs[1].map("cards").map("card").text("body").set("new");
+        await meet();
+        assert.equal(card.text("body").value, "new");
+    },
+
+    async "the defaults of a device whose clock is behind replace no edit"(t) {
+        const { docs, conflicts, meet, observe } = await devices(t);
+        const [hers, his] = await Promise.all(docs.map((doc) => observe(doc.map("app"))));
+        const start = (state) =>
+            state.isReady || Object.assign(state, { isReady: true, n: 0, tags: ["a"], todos: { hello: { done: 0 } } });
+        start(hers);
+        Object.assign(hers, { n: 5, tags: ["b"] });
+        delete hers.todos.hello;
+        const now = Date.now;
+        Date.now = () => now() - 3_600_000;
+        start(his);
+        Date.now = now;
+        his.tags.push("c");
+        await meet();
+        const expected = { isReady: true, n: 5, tags: ["c", "b"], todos: {} };
+        assert.deepEqual([copy(hers), copy(his), conflicts], [expected, expected, []]);
+    },
+};

@@ -1,0 +1,28 @@
+// What a room and its shared values tell each other about concurrent writes.
+
+/**
+ * A value that this page has shown, and that has lost against a concurrent write.
+ * @typedef {object} Conflict
+ * @property {string | undefined} channel The channel's name; `undefined` for shared state.
+ * @property {string[]} path The name of the CRDT, and the keys under it, such as `["app", "users/ada"]`.
+ * @property {import("./values.js").Value} lost Of a replaced or deleted object, the part that its remover had not seen.
+ * @property {boolean} isDefault Whether it is a default that nobody had edited.
+ */
+
+/**
+ * @typedef {object} MergeContext
+ * @property {string} id This node's.
+ * @property {(conflict: Conflict) => void} [report] Is missing until the application listens.
+ * @property {Set<string | undefined>} native The channels, and with `undefined` the shared state, that were synced with
+ *     a native node which is still present.
+ */
+
+/** @type {WeakMap<object, MergeContext>} */
+const contexts = new WeakMap();
+
+/** @param {object} host */
+export function mergeContext(host) {
+    const context = contexts.get(host) ?? { id: "", native: new Set() };
+    contexts.set(host, context);
+    return context;
+}

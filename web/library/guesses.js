@@ -1,0 +1,142 @@
+// A guess is a value that a device has created because it saw none; see docs/reference/formats.md.
+//
+// Invariant: neither a guess nor an edit of it is stored under the key that it stands for, so it overwrites nothing.
+// Each has records of its own, named by its stamp, and every node computes the same value from the same records.
+import { DELETED, ID, isGeneration, MARK } from "./generations.js";
+import { randomBytes } from "./keys.js";
+import { isSame, merge } from "./merge.js";
+import { decodeValue, digestOf, encodeValue, fromUTF8, toHex, toUTF8 } from "./values.js";
+
+/** @typedef {import("./values.js").Value} Value */
+
+/**
+ * A stored key, and what it says about `key`.
+ * @typedef {object} Entry
+ * @property {string} stored
+ * @property {string} key
+ * @property {string} kind `value`, `id`, `deletion`, `guess`, `edit` or `claim`.
+ * @property {string} stamp Empty for the first three kinds.
+ * @property {Uint8Array} bytes
+ * @property {"shown" | "lost"} [fate]
+ * @property {boolean} [isOverwrittenHere] Whether this page has replaced or removed it.
+ */
+
+/** @typedef {{ stamp: string, key: string, guess?: Entry, edit?: Entry, isEdited: boolean }} Lineage */
+
+/** The value of a record that has no content. Earlier versions take it for a generation, and so hide it. */
+export const FLAG = toUTF8("~g000000000000");
+/** A stamp has the time, the digest of the guessed value, and a random part; these are the ends of the first two. */
+const [TIME_END, DIGEST_END] = [9, 17];
+const RECORD = new RegExp(`^(?:${MARK}|${DELETED})/~(guess|edit|claim)(\\w{25})/(.*)$`, "s");
+const EMPTY_OBJECT = new RegExp(`^${DELETED}/(.*)/~guess(\\w{25})$`, "s");
+
+/** Takes the place of a value in a write. */
+export class Guess {
+    /**
+     * @param {Value} value `undefined` for an object whose fields have keys of their own.
+     * @param {string} [stamp] That of the whole default; none for an empty object.
+     * @param {Value} [edited] What the same write makes of it.
+     */
+    constructor(value, stamp, edited) {
+        this.bytes = value === undefined ? FLAG : encodeValue(value);
+        this.stamp = stamp;
+        this.edited = edited === undefined ? undefined : encodeValue(edited);
+    }
+}
+
+/**
+ * @param {Value} value
+ * @param {string} [former] The stamp of a guess whose rank the new one takes over.
+ */
+export function newStamp(value, former) {
+    const rank = Date.now().toString(36).padStart(TIME_END, "0") + digestOf(toUTF8(JSON.stringify(value)));
+    return (former ?? rank).slice(0, DIGEST_END) + toHex(randomBytes(4));
+}
+
+/** @type {(first: string, second: string) => boolean} */
+export function areSameDefault(first, second) {
+    return first.slice(TIME_END, DIGEST_END) === second.slice(TIME_END, DIGEST_END);
+}
+
+/** @type {(kind: string, stamp: string, key: string) => string} */
+export function recordKey(kind, stamp, key) {
+    // Earlier versions remove this key when they replace the object.
+    if (kind === "empty") return `${DELETED}/${key}/~guess${stamp}`;
+    return `${kind === "claim" ? DELETED : MARK}/~${kind}${stamp}/${key}`;
+}
+
+/** @type {(stored: string) => Omit<Entry, "bytes">} */
+export function parseKey(stored) {
+    const [record, empty] = [RECORD.exec(stored), EMPTY_OBJECT.exec(stored)];
+    if (record) return { stored, kind: record[1], stamp: record[2], key: record[3] };
+    if (empty) return { stored, kind: "guess", stamp: empty[2], key: empty[1] };
+    const plain = { stored, stamp: "" };
+    if (stored.startsWith(`${DELETED}/`)) return { ...plain, kind: "deletion", key: stored.slice(DELETED.length + 1) };
+    if (stored.endsWith(`/${ID}`)) return { ...plain, kind: "id", key: stored.slice(0, -ID.length - 1) };
+    return { ...plain, kind: "value", key: stored };
+}
+
+/** @param {Uint8Array} bytes */
+export function isFlag(bytes) {
+    return bytes.length === FLAG.length && isGeneration(fromUTF8(bytes));
+}
+
+/**
+ * Whether this is the value of an assigned object's own key.
+ * @param {Uint8Array} bytes
+ */
+export function isMark(bytes) {
+    return bytes[2] === MARK.charCodeAt(0) && isGeneration(decodeValue(bytes)?.[MARK]);
+}
+
+/**
+ * Returns each guess with its edit, oldest first.
+ * @param {Entry[]} entries
+ */
+export function lineagesOf(entries) {
+    /** @type {Map<string, Lineage>} */
+    const lineages = new Map();
+    for (const entry of entries) {
+        const { kind, stamp, key, stored } = entry;
+        if (kind !== "guess" && kind !== "edit") continue;
+        /** @type {Lineage} */
+        const lineage = lineages.get(stamp) ?? { stamp, key, isEdited: false };
+        lineage[kind] = entry;
+        // An empty object has no content to give up, so it needs no record of its edits.
+        lineage.isEdited ||= kind === "edit" || stored.startsWith(DELETED);
+        lineages.set(stamp, lineage);
+    }
+    return [...lineages.values()].sort((first, second) => (first.stamp < second.stamp ? -1 : 1));
+}
+
+/**
+ * Returns those whose default counts: the oldest edited one, and the oldest of all unless it has the same default.
+ * @param {Lineage[]} lineages
+ */
+export function leadersOf(lineages) {
+    const [oldest, edited] = [lineages[0], lineages.find(({ isEdited }) => isEdited)];
+    if (!edited) return lineages.slice(0, 1);
+    return areSameDefault(edited.stamp, oldest.stamp) ? [edited] : [edited, oldest];
+}
+
+/**
+ * Returns the value of `top` with what the other lineages add, and notes their fates.
+ * @param {Entry} top
+ * @param {Lineage[]} lineages
+ * @param {Lineage[]} leaders
+ */
+export function combine(top, lineages, leaders) {
+    const valueOf = (/** @type {Entry | undefined} */ entry) => entry && decodeValue(entry.bytes);
+    let { bytes } = top;
+    for (const lineage of lineages) {
+        const entry = lineage.edit ?? (leaders.includes(lineage) ? lineage.guess : undefined);
+        if (!entry || entry === top) continue;
+        const [base, edited] = [valueOf(lineage.edit && lineage.guess), valueOf(entry)];
+        if (isSame(base, edited)) continue;
+        entry.fate = isMark(bytes) ? "lost" : "shown";
+        if (entry.fate === "lost") continue;
+        const others = lineages.filter((other) => other.edit && other !== lineage).map(({ guess }) => valueOf(guess));
+        bytes = encodeValue(merge(base, edited, decodeValue(bytes), () => (entry.fate = "lost"), others));
+    }
+    return bytes;
+}

@@ -1,0 +1,203 @@
+// Turns the stored keys of a map, among which are the records of guesses, into one value for each key.
+//
+// A guessed object stands for whichever object its key turns out to have. Each field that is written into it has a
+// claim, by which it moves into that object's generation. Whoever replaces an object removes the guesses that it has
+// seen, which ends their claims.
+import { generationOf, ID, isGeneration, MARK, stepsOf } from "./generations.js";
+import { areSameDefault, combine, isFlag, isMark, leadersOf, lineagesOf, parseKey } from "./guesses.js";
+import { areEqual, decodeValue, encodeValue, isPlainObject } from "./values.js";
+
+/** @typedef {import("./guesses.js").Entry} Entry */
+/** @typedef {import("./guesses.js").Lineage} Lineage */
+
+/**
+ * All that is known of one key.
+ * @typedef {object} Slot
+ * @property {Entry[]} entries
+ * @property {Entry} [plain] The value that is no guess.
+ * @property {Lineage[]} values The guesses of a value that count.
+ * @property {Lineage[]} leaders Those of `values`, or else of the guessed objects, whose default counts.
+ * @property {string[]} objects The stamps of all guessed objects.
+ * @property {string} [guessed] The leading one, if the key has nothing else.
+ * @property {string} [generation] That of its fields; `undefined` if it can have none.
+ */
+
+/**
+ * The entries whose keys differ only in their generations, and the keys that they have resulted in.
+ * @typedef {{ parent?: Place, name: string, children: Map<string, Place>, entries: Map<string, Entry>,
+ *     results: Map<string, Uint8Array>, keys: string[] }} Place
+ */
+
+/**
+ * An entry that was shown and has lost, and how many names of its key lead to the object that it has lost with.
+ * @typedef {{ entry: Entry, depth: number }} Loss
+ */
+
+/** @type {(name: string, parent?: Place) => Place} */
+const newPlace = (name, parent) => ({
+    parent,
+    name,
+    children: new Map(),
+    entries: new Map(),
+    results: new Map(),
+    keys: [],
+});
+
+export class Resolver {
+    /** @type {Map<string, Entry>} */
+    entries = new Map();
+    /** @type {Map<string, Slot>} */
+    slots = new Map();
+    hasGuesses = false;
+    #root = newPlace("");
+    /** @type {Set<Place>} */
+    #changed = new Set();
+
+    /**
+     * @param {string} stored
+     * @param {Uint8Array | null | undefined} bytes
+     */
+    store(stored, bytes) {
+        const old = this.entries.get(stored)?.bytes;
+        if (old && bytes ? old === bytes || areEqual(old, bytes) : !old && !bytes) return;
+        const parsed = parseKey(stored);
+        const place = this.#placeOf(parsed.key);
+        const entry = bytes && { ...parsed, bytes };
+        for (const entries of [this.entries, place.entries]) {
+            if (entry) entries.set(stored, entry);
+            else entries.delete(stored);
+        }
+        this.hasGuesses ||= parsed.stamp !== "";
+        this.#changed.add(place);
+    }
+
+    /**
+     * Calls `show` for each key whose value the calls of `store` may have changed.
+     * @param {(key: string, bytes: Uint8Array | undefined) => void} show
+     */
+    resolve(show) {
+        /** @type {Loss[]} */
+        const losses = [];
+        /** @param {Place} place */
+        const visit = (place) => {
+            const former = place.results;
+            this.#resolvePlace(place, losses);
+            for (const key of former.keys()) if (!place.results.has(key)) show(key, undefined);
+            for (const [key, bytes] of place.results) show(key, bytes);
+            place.children.forEach(visit);
+            for (let at = place; at.parent && at.entries.size + at.children.size === 0; at = at.parent)
+                at.parent.children.delete(at.name);
+        };
+        for (const place of this.#changed) {
+            let above = place.parent;
+            while (above && !this.#changed.has(above)) above = above.parent;
+            if (!above) visit(place);
+        }
+        this.#changed.clear();
+        return losses;
+    }
+
+    /**
+     * Returns the entries of all fields under a key that has entries.
+     * @param {string} key
+     */
+    entriesBelow(key) {
+        /** @type {(place: Place) => Entry[]} */
+        const below = ({ children }) =>
+            [...children.values()].flatMap((child) => [...child.entries.values(), ...below(child)]);
+        return below(this.#placeOf(key));
+    }
+
+    /** @param {string} key */
+    #placeOf(key) {
+        return stepsOf(key).reduce((parent, { name }) => {
+            const place = parent.children.get(name) ?? newPlace(name, parent);
+            parent.children.set(name, place);
+            return place;
+        }, this.#root);
+    }
+
+    /**
+     * Returns the key that an entry stands for, its object, and the depth of the first object on the way that has ended.
+     * @param {Entry} entry
+     */
+    #route({ key: origin, stamp }) {
+        const [first, ...steps] = stepsOf(origin);
+        let [key, place, end] = [first.name, this.#root.children.get(first.name), Infinity];
+        let parent;
+        for (const [index, step] of steps.entries()) {
+            place = place?.children.get(step.name);
+            parent = this.slots.get(key);
+            const [current, objects] = parent ? [parent.generation, parent.objects] : ["", []];
+            /** @param {Entry} other */
+            const claims = (other) => other.kind === "claim" && other.key === step.key && objects.includes(other.stamp);
+            let { generation } = step;
+            if (generation !== current && (objects.includes(stamp) || [...(place?.entries.values() ?? [])].some(claims)))
+                generation = current ?? generation;
+            if (generation !== current) end = Math.min(end, index + 1);
+            key += `/${generation && `${generation}/`}${step.name}`;
+        }
+        return { key, parent, end };
+    }
+
+    /** @type {(place: Place, losses: Loss[]) => void} */
+    #resolvePlace(place, losses) {
+        /** @type {Map<string, { entries: Entry[], parent?: Slot, end: number }>} */
+        const groups = new Map();
+        place.results = new Map();
+        for (const entry of place.entries.values()) {
+            const { key, parent, end } = this.#route(entry);
+            if (entry.kind === "deletion") place.results.set(entry.stored, entry.bytes);
+            if (!groups.get(key)?.entries.push(entry)) groups.set(key, { entries: [entry], parent, end });
+        }
+        for (const key of place.keys) this.slots.delete(key);
+        place.keys = [...groups.keys()];
+        for (const [key, { entries, parent, end }] of groups) {
+            const shown = entries.filter(({ fate }) => fate === "shown");
+            this.slots.set(key, resolveSlot(key, entries, parent, place.results));
+            if (end < Infinity) for (const entry of entries) entry.fate &&= "lost";
+            for (const entry of shown) if (entry.fate === "lost") losses.push({ entry, depth: end });
+        }
+    }
+}
+
+/** @type {(key: string, entries: Entry[], parent: Slot | undefined, results: Map<string, Uint8Array>) => Slot} */
+function resolveSlot(key, entries, parent, results) {
+    /** @type {(kind: string, origin?: string) => Entry | undefined} */
+    const find = (kind, origin = key) => entries.find((entry) => entry.kind === kind && entry.key === origin);
+    const origins = entries.filter(({ kind }) => kind === "value").map((entry) => entry.key);
+    const plain = find("value") ?? find("value", origins.sort()[0]);
+    const [id, deletion] = [find("id") ?? find("id", plain?.key), find("deletion")];
+
+    const all = lineagesOf(entries);
+    const objects = all.filter(({ guess }) => guess && isFlag(guess.bytes));
+    // A part of a default counts only with the whole, unless it was edited.
+    const counts = (/** @type {Lineage} */ { stamp, isEdited }) =>
+        isEdited || !parent?.objects.includes(stamp) || parent.leaders.some((leader) => leader.stamp === stamp);
+    const values = all.filter(counts).filter(({ guess, edit }) => !isFlag((edit ?? guess)?.bytes ?? new Uint8Array()));
+    const leaders = plain ? [] : leadersOf(values.length > 0 ? values : objects.filter(counts));
+    const top = plain ?? leaders[0]?.edit ?? leaders[0]?.guess;
+    const guessed = plain || values.length > 0 ? undefined : top?.stamp;
+
+    const rivals = [...leaders, ...(parent?.leaders ?? [])];
+    for (const entry of entries) {
+        const { kind, stamp, bytes } = entry;
+        const isOtherDefault =
+            kind === "guess" &&
+            !rivals.some((rival) => areSameDefault(rival.stamp, stamp)) &&
+            !all.some((lineage) => lineage.stamp === stamp && lineage.edit);
+        const differs = (kind === "value" || isOtherDefault) && !(top && areEqual(top.bytes, bytes));
+        entry.fate = entry === top ? "shown" : differs ? "lost" : undefined;
+    }
+
+    const [repeated, next] = [id, deletion].map((entry) => entry && decodeValue(entry.bytes));
+    const first = [repeated, next].find(isGeneration);
+    const bytes = guessed ? encodeValue(first ? { [MARK]: first } : {}) : top && combine(top, values, leaders);
+    if (bytes) results.set(key, bytes);
+    if (id) results.set(`${key}/${ID}`, id.bytes);
+    const own = bytes && (id || deletion || isMark(bytes)) ? decodeValue(bytes) : undefined;
+    // The fields of an assigned object hide a value that was written at the same time.
+    if (top && id && !isPlainObject(own)) top.fate = "lost";
+    const generation = generationOf(own, repeated) || (deletion && !isPlainObject(own) ? undefined : "");
+    return { entries, plain, values, leaders, objects: objects.map(({ stamp }) => stamp), guessed, generation };
+}
