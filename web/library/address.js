@@ -74,8 +74,8 @@ export class Address {
     }
 
     /** @param {import("./values.js").Value} lost */
-    reportLoss(lost) {
-        const conflict = { channel: this.channelName, path: [...this.names], lost, isDefault: false };
+    reportLoss(lost, isDefault = false) {
+        const conflict = { channel: this.channelName, path: [...this.names], lost, isDefault };
         queueMicrotask(() => mergeContext(this.host).report?.(conflict));
     }
 
@@ -103,10 +103,11 @@ export class Address {
      * @param {string} type
      * @param {(value: any) => void} receive
      * @param {(error: Error) => void} fail
+     * @param {{ stream: string, path: string[] }} [place] Another one in this channel.
      */
-    watch(type, receive, fail) {
+    watch(type, receive, fail, place) {
         this.host
-            .watch((call) => ["call", call, "channel.watch", this.describe(type)], receive)
+            .watch((call) => ["call", call, "channel.watch", { ...this.describe(type), ...place }], receive)
             .catch((error) => {
                 fail(error);
                 this.host.report(error);
@@ -127,14 +128,16 @@ export class Address {
      * Applies edits atomically, and resolves once they are durable.
      * @param {[string[], string, ...unknown[]][]} edits Each has further map keys, a kind and its arguments.
      *     After its key, `clear` says whether that is known to hold a CRDT.
+     * @param {unknown[][]} others Edits of other streams.
      */
-    edit(edits) {
+    edit(edits, others = []) {
         this.checkWritable();
         const [stream, ...path] = this.names;
-        const located = edits.map(([keys, ...edit]) => [stream, [...path, ...keys], ...edit]);
+        const located = edits.map(([keys, ...edit]) => [stream, [...path, ...keys], ...edit]).concat(others);
         const { host, channel, deletions } = this;
         for (const [keys, kind, key, holdsCRDT] of edits)
-            if (kind === "clear") located.push(...deletions.announce([...this.names, ...keys, String(key)], !!holdsCRDT));
+            if (kind === "clear")
+                located.push(...deletions.announce([...this.names, ...keys, String(key)], !!holdsCRDT));
         if (edits.some(([, kind, value]) => value && ["write", "add", "insert"].includes(kind)))
             located.push(...deletions.occupy(this.names));
         const write = host.track(host.call("channel.edit", { channel, edits: located, others: 0 }));

@@ -174,7 +174,8 @@ export class Chain {
      * @param {Value} value
      */
     #handOut(value) {
-        const [recent, copy] = [reads.get(this.#map) ?? new Recent((forget) => setTimeout(forget)), structuredClone(value)];
+        const recent = reads.get(this.#map) ?? new Recent((forget) => setTimeout(forget));
+        const copy = structuredClone(value);
         reads.set(this.#map, recent);
         recent.delete(JSON.stringify(this.path));
         recent.note(JSON.stringify(this.path), value !== undefined);

@@ -139,7 +139,8 @@ export class ChannelRoom extends Emitter {
             this.#setPeers(peers.map(toPeer));
             const tabs = peers.filter(({ role }) => role !== "member");
             /** @type {(tab: { id: string, about: Uint8Array }) => number} */
-            const layoutOf = ({ id, about }) => Math.max(this.#layouts.get(id) ?? 0, +decodeValue(about)?.identities || 0);
+            const layoutOf = ({ id, about }) =>
+                Math.max(this.#layouts.get(id) ?? 0, +decodeValue(about)?.identities || 0);
             this.#layouts = new Map(tabs.map((tab) => [tab.id, layoutOf(tab)]));
             if (tabs.length === peers.length) mergeContext(host).native.clear();
             this.#reportOlderTabs();

@@ -1,6 +1,8 @@
 // The CRDTs without indices. Each write resolves once it is durable on this device, and `value` shows it by then.
 import { checkArgument } from "./errors.js";
+import { DELETED, LAYOUT_VERSION } from "./generations.js";
 import { isSame } from "./merge.js";
+import { Recent } from "./recent.js";
 import { areEqual, decodeValue, encodeValue } from "./values.js";
 import { Watchable } from "./watchable.js";
 
@@ -8,7 +10,8 @@ import { Watchable } from "./watchable.js";
 /** @typedef {import("./values.js").Value} Value */
 
 /**
- * One value, of which the latest write wins.
+ * One value, of which the latest write wins. A write right after `value` was found empty is a default, which loses
+ * against every other write and every older default.
  * @template [Item=Value]
  * @extends {Watchable<Item | undefined>}
  */
@@ -16,6 +19,14 @@ export class Register extends Watchable {
     #address;
     /** @type {readonly Item[]} */
     #values = [];
+    /**
+     * The values that are defaults, which a second register repeats.
+     * @type {Uint8Array[]}
+     */
+    #defaults = [];
+    #placeOfDefaults;
+    /** @type {Recent<"isEmpty", boolean>} */
+    #reads = new Recent();
 
     /** @param {Address} address */
     constructor(address) {
@@ -26,18 +37,36 @@ export class Register extends Watchable {
             lost: isSame(before.at(-1), this.value) ? this.value : undefined,
             remove: () => this.clear(),
         }));
+        this.#placeOfDefaults = { stream: DELETED, path: [`default${JSON.stringify(address.names)}`] };
+        // The core reports in the order of the watches.
         address.watch(
             "register",
-            (values) => {
+            (values) => (this.#defaults = values),
+            (error) => this.markFailed(error),
+            this.#placeOfDefaults,
+        );
+        address.watch(
+            "register",
+            (/** @type {Uint8Array[]} */ values) => {
                 address.deletions.note(address, this.#values);
-                this.#values = values.map(decodeValue);
-                const isShown = (/** @type {Value} */ value) => isSame(value, this.value);
-                if (this.#values.some(isShown) && !isShown(this.#values.at(-1))) address.reportLoss(this.value);
+                const former = this.#values.at(-1);
+                const defaults = values.filter((bytes) => this.#defaults.some((other) => areEqual(bytes, other)));
+                if (defaults.length > 0 && values.length > 1) address.host.tell("layout", LAYOUT_VERSION);
+                const edits = values.filter((bytes) => !defaults.includes(bytes));
+                this.#values = [...defaults.reverse(), ...edits].map(decodeValue);
+                const index = this.#values.findIndex((value) => isSame(value, former));
+                if (index >= 0 && !isSame(former, this.#values.at(-1)))
+                    address.reportLoss(former, index < defaults.length);
                 this.publish(this.#values.at(-1));
                 this.markLoaded();
             },
             (error) => this.markFailed(error),
         );
+    }
+
+    get value() {
+        this.#reads.note("isEmpty", this.#values.length === 0);
+        return this.#values.at(-1);
     }
 
     /** All values that were written concurrently. The last one is `value`. */
@@ -47,7 +76,11 @@ export class Register extends Watchable {
 
     /** @param {Item} value */
     async set(value) {
-        await this.#address.edit([[[], "write", encodeValue(value)]]);
+        const [bytes, isDefault] = [encodeValue(value), this.#reads.get("isEmpty")];
+        const { stream, path } = this.#placeOfDefaults;
+        const note = isDefault ? [stream, path, "write", bytes] : [stream, [], "clear", path[0]];
+        this.#reads.clear();
+        await this.#address.edit([[[], "write", bytes]], isDefault || this.#defaults.length > 0 ? [note] : []);
     }
 
     async clear() {

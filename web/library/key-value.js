@@ -280,7 +280,8 @@ export class KeyValue extends Watchable {
 
     /** @param {import("./resolver.js").Loss[]} losses */
     #emitLosses(losses) {
-        const { channelName: channel, names = [] } = this.#backing ?? {};
+        if (!this.#backing) return;
+        const { channelName: channel, names } = this.#backing;
         for (const [key, { lost, isDefault }] of losingValues(losses))
             this.#context?.report?.({ channel, path: [...names, key], lost, isDefault });
     }

@@ -152,7 +152,11 @@ export function move(elements, row, writer, place) {
 
 /**
  * Replaces the marks of an item's updates, or with a place those of its moves.
- * @type {(elements: readonly Value[], row: Row, writer: string, writes: Value[][], place?: number) => Splice[]}
+ * @param {readonly Value[]} elements
+ * @param {Row} row
+ * @param {string} writer
+ * @param {Value[][]} writes The name of each part, and its content.
+ * @param {number} [place]
  */
 function enclose(elements, { index, openings }, writer, writes, place) {
     const [id, isMove] = [toHex(randomBytes(6)), place !== undefined];
@@ -192,7 +196,7 @@ function splicesFor(elements, openings, marks, indices) {
 }
 
 /**
- * Returns the changes of the items that result from those of the elements. An unchanged value keeps its identity.
+ * Returns the changes of the items that result from those of the elements.
  * @type {(before: Row[], after: Row[], splices: Splice[]) => Splice[]}
  */
 export function rowChanges(before, after, splices) {
@@ -213,7 +217,8 @@ export function rowChanges(before, after, splices) {
         if (former === undefined) continue;
         if (row && row.key !== before[former].key && !isSame(row.value, before[former].value)) continue;
         const inserted = after.slice(start, index).map(({ value }) => value);
-        if (index > start || former > formerStart) changes.push({ index: start, removed: former - formerStart, inserted });
+        if (index > start || former > formerStart)
+            changes.push({ index: start, removed: former - formerStart, inserted });
         [start, formerStart] = [index + 1, former + 1];
     }
     return changes;

@@ -143,8 +143,8 @@ export class Mirror {
         const [former, identity, old] = [known.get(name), identities.get(value), field(parent, name)];
         if (former || identity) this.#identities.set(parent, known.set(name, identity));
         // A guessed object is the one that it turns out to stand for.
-        const isOther =
-            !isOwn && former && former.generation !== identity?.generation && !identity?.objects.includes(former.guessed);
+        const isAdopted = identity?.objects.includes(former?.guessed);
+        const isOther = !isOwn && former && former.generation !== identity?.generation && !isAdopted;
         if (isOther) this.#drop(old);
         return define(parent, name, this.#merge(isOther ? undefined : old, value, isOwn));
     }

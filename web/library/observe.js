@@ -59,7 +59,9 @@ export async function observe(map) {
         const isGuess = absent.size > 0 || source === "copied";
         if (isContainer(value)) absent.delete(name);
         if (!isPlainObject(former)) return { isGuess, source: "read" };
-        const keepsObject = Object.entries(former).some(([key, inner]) => isContainer(inner) && inner === field(value, key));
+        const keepsObject = Object.entries(former).some(
+            ([key, inner]) => isContainer(inner) && inner === field(value, key),
+        );
         return { source: keepsObject ? "copied" : reads.get(former)?.source };
     }
 

@@ -6,7 +6,7 @@
 export class Recent extends Map {
     #later;
 
-    /** @param {(forget: () => void) => unknown} later By default, all is forgotten when the program returns or awaits. */
+    /** @param {(forget: () => void) => unknown} later By default, it forgets when the program returns or awaits. */
     constructor(later = (forget) => queueMicrotask(forget)) {
         super();
         this.#later = later;

@@ -17,6 +17,7 @@ import { areEqual, decodeValue, encodeValue, isPlainObject } from "./values.js";
  * @property {Entry} [plain] The value that is no guess.
  * @property {Lineage[]} values The guesses of a value that count.
  * @property {Lineage[]} leaders Those of `values`, or else of the guessed objects, whose default counts.
+ * @property {Lineage[]} rivals The leaders here and above.
  * @property {string[]} objects The stamps of all guessed objects.
  * @property {string} [guessed] The leading one, if the key has nothing else.
  * @property {string} [generation] That of its fields; `undefined` if it can have none.
@@ -118,7 +119,7 @@ export class Resolver {
     }
 
     /**
-     * Returns the key that an entry stands for, its object, and the depth of the first object on the way that has ended.
+     * Returns the key that an entry stands for, its object, and the depth of the first object above that has ended.
      * @param {Entry} entry
      */
     #route({ key: origin, stamp }) {
@@ -132,7 +133,8 @@ export class Resolver {
             /** @param {Entry} other */
             const claims = (other) => other.kind === "claim" && other.key === step.key && objects.includes(other.stamp);
             let { generation } = step;
-            if (generation !== current && (objects.includes(stamp) || [...(place?.entries.values() ?? [])].some(claims)))
+            const entries = place?.entries.values() ?? [];
+            if (generation !== current && (objects.includes(stamp) || [...entries].some(claims)))
                 generation = current ?? generation;
             if (generation !== current) end = Math.min(end, index + 1);
             key += `/${generation && `${generation}/`}${step.name}`;
@@ -179,7 +181,7 @@ function resolveSlot(key, entries, parent, results) {
     const top = plain ?? leaders[0]?.edit ?? leaders[0]?.guess;
     const guessed = plain || values.length > 0 ? undefined : top?.stamp;
 
-    const rivals = [...leaders, ...(parent?.leaders ?? [])];
+    const rivals = [...leaders, ...(parent?.rivals ?? [])];
     for (const entry of entries) {
         const { kind, stamp, bytes } = entry;
         const isOtherDefault =
@@ -199,5 +201,5 @@ function resolveSlot(key, entries, parent, results) {
     // The fields of an assigned object hide a value that was written at the same time.
     if (top && id && !isPlainObject(own)) top.fate = "lost";
     const generation = generationOf(own, repeated) || (deletion && !isPlainObject(own) ? undefined : "");
-    return { entries, plain, values, leaders, objects: objects.map(({ stamp }) => stamp), guessed, generation };
+    return { entries, plain, values, leaders, rivals, objects: objects.map(({ stamp }) => stamp), guessed, generation };
 }

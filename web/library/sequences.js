@@ -346,7 +346,9 @@ export class List extends Sequence {
         // The edit may have to wait for the stored value, and the caller may change its object meanwhile.
         const copy = decodeValue(encodeValue(value));
         const change = isPlainObject(value) ? { ...value, ...copy } : copy;
-        await this.editElements([index], (elements, writer) => update(elements, rowsOf(elements)[index], writer, change));
+        await this.editElements([index], (elements, writer) =>
+            update(elements, rowsOf(elements)[index], writer, change),
+        );
     }
 
     /**

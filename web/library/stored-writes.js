@@ -65,10 +65,9 @@ export function storedWrites(resolver, writes, isCausal, isPlain) {
 
     /** @type {(key: string, slot: Slot | undefined, bytes: Uint8Array) => void} */
     function overwrite(key, slot, bytes) {
-        const isAnew = !slot || isMark(bytes) || slot.objects.length > 0;
-        const leader = isAnew || isPlain ? undefined : slot.leaders[0];
+        const isAnew = !slot || isPlain || isMark(bytes) || slot.objects.length > 0;
+        const leader = isAnew ? undefined : slot.leaders[0];
         const stored = leader ? recordKey("edit", leader.stamp, leader.key) : (!isAnew && slot.plain?.key) || key;
-        result.set(stored, bytes);
         remove(key, slot, isAnew ? ["value", "guess", "edit"] : ["value"]);
         result.set(stored, bytes);
         for (const lineage of isAnew ? [] : slot.values) {

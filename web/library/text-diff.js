@@ -107,7 +107,8 @@ function matchTokens(first, second, budget, match) {
                 let y = x - left + top + depth - 2 * deletions;
                 for (; x < first.length && first[x] === second[y]; x++, y++) budget.steps--;
                 reach[depth].push(x);
-                if (x <= first.length && y <= second.length && x + y > best.x + best.y) best = { x, y, depth, deletions };
+                if (x <= first.length && y <= second.length && x + y > best.x + best.y)
+                    best = { x, y, depth, deletions };
             }
         }
         const snakes = [];

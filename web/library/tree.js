@@ -281,7 +281,10 @@ class Tree {
 
     /**
      * Writes a value where there is none, and with a stamp as a default.
-     * @type {(branch: Branch, value: Value, result: Map<string, Value>, stamp?: string) => void}
+     * @param {Branch} branch
+     * @param {Value} value
+     * @param {Map<string, Value>} result
+     * @param {string} [stamp]
      */
     #create(branch, value, result, stamp) {
         if (value === undefined) return;

@@ -60,6 +60,13 @@ const KINDS = {
         return { read: async () => [{ ...SAMPLE, note: await place.get() }], edit: (_, note) => place.put(note) };
     },
 
+    async register({ room, key }) {
+        const register = room.channel("doc").register(key);
+        await register.ready;
+        if (register.value === undefined) await register.set(SAMPLE.note);
+        return { read: () => [{ ...SAMPLE, note: register.value }], edit: (_, note) => register.set(note) };
+    },
+
     async array(page) {
         const place = await STYLES[page.style](page, copy(page.samples));
         const inPlace = {
@@ -135,7 +142,8 @@ const KINDS = {
             add: ({ name, note }) => save(`${text.value}${name} ${note}\n`),
             remove({ name, note }) {
                 const line = `${name} ${note}`;
-                return isOlder ? text.delete(text.value.indexOf(line), line.length) : save(text.value.replace(line, ""));
+                if (isOlder) return text.delete(text.value.indexOf(line), line.length);
+                return save(text.value.replace(line, ""));
             },
         };
     },

@@ -85,7 +85,8 @@ class Visits {
     async reload(device) {
         await device.room.leave();
         const isUpgrade = device.isOlder && this.draw.below(2) === 0;
-        const next = (this.devices[this.devices.indexOf(device)] = { ...device, isOlder: device.isOlder && !isUpgrade });
+        const next = { ...device, isOlder: device.isOlder && !isUpgrade };
+        this.devices[this.devices.indexOf(device)] = next;
         this.log.push({ text: `${device.name} ${isUpgrade ? "upgrades" : "reloads"}` });
         await this.join(next);
         await this.open(next);

@@ -1,21 +1,26 @@
 // The rules for merging, in Node.js. The generator of Tests/Integration/Rooms/idioms.js covers their combinations.
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { applySplices } from "../../../web/library/operations.js";
 import { textDifference } from "../../../web/library/text-diff.js";
 import { isWellFormed } from "../../../web/library/values.js";
 import { dropLinks, RTCPeerConnection } from "../Rooms/stand-ins.js";
+import { program } from "./support/fixture.js";
+import { Child, temporaryFolder } from "./support/process.js";
 import { seededRandom } from "./support/random.js";
 import { installLibrary } from "./support/site.js";
+import { until } from "./support/wait.js";
 
 const copy = (value) => JSON.parse(JSON.stringify(value));
 
 /** Returns the channels of two devices that have a link only during `meet`. */
 async function devices(t) {
+    const link = `http://localhost/#room=merging&secret=${"ab".repeat(32)}`;
     writeFileSync(join(installLibrary(), "library.js"), 'export * from "mesh-room";');
     const library = await import(join(installLibrary(), "library.js"));
-    const link = `http://localhost/#room=merging&secret=${"ab".repeat(32)}`;
     const options = { persist: false, signalling: "manual", RTCPeerConnection };
     const [rooms, conflicts] = [[await library.join(link, options), await library.join(link, options)], []];
     for (const [index, room] of rooms.entries()) {
@@ -26,9 +31,8 @@ async function devices(t) {
     async function meet() {
         await rooms[0].connect(rooms[1].key);
         for (const room of [...rooms, ...rooms]) await room.sync({ peers: 1 });
-        const parted = rooms.map((room) => new Promise((resolve) => room.once("leave", resolve)));
         dropLinks();
-        await Promise.all(parted);
+        await until(() => rooms.every(({ status }) => status.links === 0), "the link ends");
     }
     return { ...library, docs: rooms.map((room) => room.channel("doc")), conflicts, meet };
 }
@@ -73,7 +77,8 @@ export const tests = {
             versions.push(model);
         }
         await Promise.all(writes);
-        for (const index of list.value.keys()) assert.equal((await list.locate(await list.position(index))).index, index);
+        for (const index of list.value.keys())
+            assert.equal((await list.locate(await list.position(index))).index, index);
         history.endStep();
         await Promise.all([list.update(1, "changed"), list.move(1, 5), list.delete(0, 3)]);
         history.undo();
@@ -125,5 +130,21 @@ export const tests = {
         await meet();
         const expected = { isReady: true, n: 5, tags: ["c", "b"], todos: {} };
         assert.deepEqual([copy(hers), copy(his), conflicts], [expected, expected, []]);
+    },
+};
+
+export const longTests = {
+    async "a native node reads what a synced tab makes of a default"(t) {
+        const [{ link }, cwd] = [await t.hub(), temporaryFolder()];
+        const mesh = async (...args) => (await promisify(execFile)(program("mesh"), args, { cwd })).stdout.trim();
+        const tab = await t.tab("chromium", link);
+        const count = () => window.room.state.set("n", (window.room.state.get("n") ?? 0) + 1);
+        await tab.run(count);
+        await mesh("init", "a");
+        const node = new Child(program("mesh"), ["node", "run", "a", "--room", link], { cwd });
+        t.defer(() => node.kill());
+        await tab.run(() => window.room.sync({ peers: 1 }).then(() => window.room.sync()));
+        await tab.run(count);
+        await until(async () => (await mesh("get", "a", "n").catch(String)) === "2", "the node has the value");
     },
 };
