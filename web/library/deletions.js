@@ -32,6 +32,11 @@ export class Deletions {
      */
     #own = new Set();
     /**
+     * A burst of deletions of one key needs one notice.
+     * @type {Recent<string, true>}
+     */
+    #announced = new Recent();
+    /**
      * They outlast the microtask in which a notice is handled.
      * @type {Recent<Address, unknown[]>}
      */
@@ -70,6 +75,8 @@ export class Deletions {
     announce(names, holdsCRDT) {
         const key = JSON.stringify(names);
         if (!holdsCRDT && !this.#occupied.has(key)) return [];
+        if (this.#announced.has(key) && this.#own.has(key)) return [];
+        this.#announced.note(key, true);
         const id = randomBytes(8);
         this.#own.add(key).add(toHex(id));
         return [key, VACANT + key].map((name) => [DELETED, [name], "write", id]);

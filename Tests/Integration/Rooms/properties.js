@@ -15,7 +15,7 @@ for (let seed = Number(first); seed <= Number(last); seed++) {
     const [rooms, steps, counts] = [[], [], {}];
     const note = (name, count = 1) => (counts[name] = (counts[name] ?? 0) + count);
     const join = async (profile, { join: joinRoom } = library) => {
-        const options = { folder: `${folder}/${profile}`, signalling: "manual", RTCPeerConnection };
+        const options = { folder: `${folder}/${profile}`, signalling: "manual", trickle: true, RTCPeerConnection };
         rooms.push(await joinRoom(`http://localhost/#room=${kind}${seed}&secret=${"0".repeat(64)}`, options));
         return rooms.at(-1);
     };

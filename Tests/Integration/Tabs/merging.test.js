@@ -21,7 +21,7 @@ async function devices(t) {
     const link = `http://localhost/#room=merging&secret=${"ab".repeat(32)}`;
     writeFileSync(join(installLibrary(), "library.js"), 'export * from "mesh-room";');
     const library = await import(join(installLibrary(), "library.js"));
-    const options = { persist: false, signalling: "manual", RTCPeerConnection };
+    const options = { persist: false, signalling: "manual", trickle: true, RTCPeerConnection };
     const [rooms, conflicts] = [[await library.join(link, options), await library.join(link, options)], []];
     for (const [index, room] of rooms.entries()) {
         room.on("signal", ({ text }) => rooms[1 - index].receiveSignal(text));
