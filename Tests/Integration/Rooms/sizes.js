@@ -26,6 +26,9 @@ export async function run(seed, { join, steps, note }) {
         await subject.check(views[writer], "the writer");
         await rooms[1 - writer].sync({ peers: 1, timeout: 600_000 });
         await subject.check(views[1 - writer], "the peer");
+        // A nested value refuses edits once a peer has deleted it.
+        views[1 - writer] = await subject.open(rooms[1 - writer], rooms[0].key);
+        await views[1 - writer].ready;
         note("items checked");
     }
 
