@@ -60,9 +60,16 @@ export function areSameDefault(first, second) {
 
 /** @type {(kind: string, stamp: string, key: string) => string} */
 export function recordKey(kind, stamp, key) {
-    // Earlier versions remove this key when they replace the object.
-    if (kind === "empty") return `${DELETED}/${key}/~guess${stamp}`;
     return `${kind === "claim" ? DELETED : MARK}/~${kind}${stamp}/${key}`;
+}
+
+/**
+ * Returns the key of an empty object's guess. Earlier versions remove the first form when they assign to `key`, which
+ * is right only if they can show the object.
+ * @type {(stamp: string, key: string, isFirstGeneration: boolean) => string}
+ */
+export function emptyObjectKey(stamp, key, isFirstGeneration) {
+    return isFirstGeneration ? `${DELETED}/${key}/~guess${stamp}` : `${DELETED}/~guess${stamp}/${key}`;
 }
 
 /** @type {(stored: string) => Omit<Entry, "bytes">} */

@@ -5,6 +5,7 @@
 // seen, which ends their claims.
 import { generationOf, ID, isGeneration, MARK, stepsOf } from "./generations.js";
 import { areSameDefault, combine, isFlag, isMark, leadersOf, lineagesOf, parseKey } from "./guesses.js";
+import { isSame } from "./merge.js";
 import { areEqual, decodeValue, encodeValue, isPlainObject } from "./values.js";
 
 /** @typedef {import("./guesses.js").Entry} Entry */
@@ -177,7 +178,10 @@ function resolveSlot(key, entries, parent, results) {
     const counts = (/** @type {Lineage} */ { stamp, isEdited }) =>
         isEdited || !parent?.objects.includes(stamp) || parent.leaders.some((leader) => leader.stamp === stamp);
     const values = all.filter(counts).filter(({ guess, edit }) => !isFlag((edit ?? guess)?.bytes ?? new Uint8Array()));
-    const leaders = plain ? [] : leadersOf(values.length > 0 ? values : objects.filter(counts));
+    // Earlier versions store `{}` when they write into a guessed object, which does not make it another.
+    const isOpened = objects.length > 0 && plain && !id && isSame(decodeValue(plain.bytes), {});
+    const candidates = objects.filter((lineage) => counts(lineage) && (!plain || (isOpened && lineage.key === key)));
+    const leaders = leadersOf(!plain && values.length > 0 ? values : candidates);
     const top = plain ?? leaders[0]?.edit ?? leaders[0]?.guess;
     const guessed = plain || values.length > 0 ? undefined : top?.stamp;
 

@@ -1,6 +1,6 @@
 // Turns the writes to a map's keys into writes to the stored keys and records that `Resolver` reads.
 import { stepsOf } from "./generations.js";
-import { FLAG, Guess, isMark, newStamp, parseKey, recordKey } from "./guesses.js";
+import { emptyObjectKey, FLAG, Guess, isMark, newStamp, parseKey, recordKey } from "./guesses.js";
 import { areEqual } from "./values.js";
 
 /** @typedef {import("./resolver.js").Slot} Slot */
@@ -59,7 +59,8 @@ export function storedWrites(resolver, writes, isCausal, isPlain) {
         const stamp = given ?? newStamp({}, slot?.guessed);
         remove(key, slot, ["guess", "edit"]);
         stamps.set(key, stamp);
-        result.set(recordKey(given ? "guess" : "empty", stamp, key), bytes);
+        const isFirstGeneration = !slot || (slot.generation === "" && !slot.guessed);
+        result.set(given ? recordKey("guess", stamp, key) : emptyObjectKey(stamp, key, isFirstGeneration), bytes);
         if (edited) result.set(recordKey("edit", stamp, key), edited);
     }
 
@@ -91,7 +92,7 @@ export function storedWrites(resolver, writes, isCausal, isPlain) {
         } else if (value) overwrite(key, slot, value);
         else {
             remove(key, slot, ["value", "guess", "edit", "claim"]);
-            if (isCausal || !slot?.leaders.length) result.set(key, null);
+            if (isCausal || !slot?.leaders.length || slot.plain) result.set(key, null);
         }
     }
     return [...result];

@@ -97,6 +97,7 @@ const KINDS = {
         };
         return {
             read: async () => Object.values((await get()) ?? {}),
+            isMissing: () => place.isLive && !get(),
             clear: () => place.put({}),
             ...(page.isOneValue || (page.savesWhole && !page.isOlder) ? whole : inPlace),
         };

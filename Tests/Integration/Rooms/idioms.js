@@ -63,8 +63,9 @@ class Visits {
         device.dialogs = [];
         device.views = await Promise.all(this.features.map((feature) => feature.open(device, isFirstEver)));
         for (const intentions of this.intentions) {
+            const isBlind = device.isOlder && this.errors.has("version");
             const written = isFirstEver ? wordsOf(intentions.feature.samples) : [];
-            intentions.note(device, { verb: "open", isFirstEver, written });
+            intentions.note(device, { verb: "open", isFirstEver, written, isBlind });
         }
     }
 
@@ -100,6 +101,10 @@ class Visits {
         for (const { room } of [one, other]) await room.sync({ peers: 1 });
         dropLinks();
         await sleep(REPORT_TIME);
+        for (const intentions of this.intentions) {
+            if (one.isOlder) intentions.noteMeeting(one, other);
+            if (other.isOlder) intentions.noteMeeting(other, one);
+        }
         one.known = new Set([...one.known, ...other.known]);
         other.known = new Set(one.known);
     }
@@ -119,6 +124,8 @@ class Visits {
 
     async act(device, number, items) {
         const [{ draw }, view, intentions] = [this, device.views[number], this.intentions[number]];
+        if (view.isMissing?.())
+            return assert.ok(device.isOlder && this.errors.has("version"), `missing: ${intentions.feature.title}`);
         const verbs = VERBS.filter((verb) => view[verb] && (items.length > 0 || ["add", "replace"].includes(verb)));
         const [verb, index] = [draw.pick(verbs), draw.below(items.length)];
         const dialog = verb === "hold" ? device.dialogs[number] : undefined;

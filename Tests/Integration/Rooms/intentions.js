@@ -24,6 +24,12 @@ export class Intentions {
         device.known.add(this.#acts.at(-1));
     }
 
+    /** An older tab has no event, so a write can lose unreported if that is where it first meets a concurrent one. */
+    noteMeeting(older, peer) {
+        const onlyAt = (one, other) => this.#acts.filter((act) => one.known.has(act) && !other.known.has(act));
+        if (onlyAt(peer, older).length > 0) for (const act of onlyAt(older, peer)) act.hasNoWitness = true;
+    }
+
     /** Whether the manual lets another act win against this one. Opening a page never may. */
     #hasRival(act) {
         const edits = this.#acts.filter(({ verb }) => verb !== "open");
@@ -35,6 +41,7 @@ export class Intentions {
             // An older tab may not show what it has received.
             if (!areConcurrent(act, other) && !(other.device.isOlder && !act.device.isOlder)) return false;
             if (other.verb === "replace" || (other.name === act.name && other.verb !== "move")) return true;
+            if (other.verb === "edit" && act.removed.includes(other.name)) return true;
             if (other.verb !== "clear") return false;
             if (other.removed.includes(act.name)) return true;
             // A new object replaces the one that its author knew, and competes with other new ones.
@@ -61,12 +68,15 @@ export class Intentions {
                 note("items checked");
                 if (shown.includes(word)) continue;
                 assert.ok(hasRival, `lost: ${word}, with which no edit competes`);
-                assert.ok(this.reported.has(word) || act.device.isOlder, `unreported: ${word} has lost silently`);
+                const needsEvent = !act.device.isOlder && !act.hasNoWitness;
+                assert.ok(this.reported.has(word) || !needsEvent, `unreported: ${word} has lost silently`);
                 note("losing values");
             }
             if (hasRival && !["list", "text", "cards"].includes(this.feature.kind)) continue;
             // Each device makes a sample of its own, and cannot remove that of the first user before it has met it.
-            const isBinding = (word) => act.past.has(this.#acts[0]) || !wordsOf([SAMPLE]).includes(word);
+            // An older tab that does not show the value writes the sample anew.
+            const knowsSample = act.past.has(this.#acts[0]) && !this.#acts.slice(1).some((other) => other.isBlind);
+            const isBinding = (word) => knowsSample || !wordsOf([SAMPLE]).includes(word);
             for (const word of act.removed.filter(isBinding))
                 assert.ok(!shown.includes(word), `returned: ${word} was removed`);
         }
