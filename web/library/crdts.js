@@ -24,6 +24,8 @@ export class Register extends Watchable {
      * @type {Uint8Array[]}
      */
     #defaults = [];
+    /** Whether the latest write is a default that has lost, which older tabs and native nodes show nevertheless. */
+    #isDisputed = false;
     #placeOfDefaults;
     /** @type {Recent<"isEmpty", boolean>} */
     #reads = new Recent();
@@ -55,8 +57,11 @@ export class Register extends Watchable {
                 const edits = values.filter((bytes) => !defaults.includes(bytes));
                 this.#values = [...defaults.reverse(), ...edits].map(decodeValue);
                 const index = this.#values.findIndex((value) => isSame(value, former));
-                if (index >= 0 && !isSame(former, this.#values.at(-1)))
-                    address.reportLoss(former, index < defaults.length);
+                // Only older tabs and native nodes leave the defaults in place when they write.
+                const isUnseen = index >= 0 || (this.#isDisputed && this.#defaults.length > 0 && values.length > 0);
+                if (isUnseen && !isSame(former, this.#values.at(-1)))
+                    address.reportLoss(former, index >= 0 && index < defaults.length);
+                this.#isDisputed = edits.length > 0 && edits.at(-1) !== values.at(-1);
                 this.publish(this.#values.at(-1));
                 this.markLoaded();
             },

@@ -10,8 +10,8 @@ import { drawFeature } from "./features.js";
 import { Intentions, wordsOf } from "./intentions.js";
 import { dropLinks } from "./stand-ins.js";
 
-const [FEATURES, DEVICES, ROUNDS] = [6, 3, 7];
-const VERBS = ["add", "add", "add", "edit", "edit", "hold", "replace", "remove", "move", "clear"];
+const [FEATURES, DEVICES, ROUNDS] = [6, 3, 5];
+const VERBS = ["add", "add", "add", "edit", "edit", "hold", "hold", "replace", "remove", "move", "move", "clear"];
 /** Longer than shared state waits before it reports a conflict, in milliseconds. */
 const REPORT_TIME = 2100;
 
@@ -109,12 +109,14 @@ class Visits {
         other.known = new Set(one.known);
     }
 
-    async render({ views = [] }) {
-        return JSON.parse(JSON.stringify(await Promise.all(views.map((view) => view.read()))));
+    async render({ views = [], isOlder }) {
+        const shown = JSON.parse(JSON.stringify(await Promise.all(views.map((view) => view.read()))));
+        if (!isOlder) shown.forEach((items, number) => this.intentions[number].screens.push(items));
+        return shown;
     }
 
     async use(device) {
-        for (let count = 1 + this.draw.below(3); count > 0; count--) {
+        for (let count = 1 + this.draw.below(2); count > 0; count--) {
             const shown = await this.render(device);
             // The user looks before acting.
             await sleep(10);
@@ -127,7 +129,11 @@ class Visits {
         if (view.isMissing?.())
             return assert.ok(device.isOlder && this.errors.has("version"), `missing: ${intentions.feature.title}`);
         const verbs = VERBS.filter((verb) => view[verb] && (items.length > 0 || ["add", "replace"].includes(verb)));
-        const [verb, index] = [draw.pick(verbs), draw.below(items.length)];
+        // Users prefer the first item, so their edits often meet.
+        const [verb, index] = [draw.pick(verbs), draw.below(2) * draw.below(items.length)];
+        // A dialog stays open while the item changes.
+        if (view.hold && items[index]?.name)
+            device.dialogs[number] ??= { name: items[index].name, write: view.hold(items[index]) };
         const dialog = verb === "hold" ? device.dialogs[number] : undefined;
         const isNew = verb === "add" || verb === "replace";
         const name = isNew ? `i${++this.count}x` : (dialog ?? items[index]).name;
@@ -141,21 +147,21 @@ class Visits {
             this.platform.note(verb);
             intentions.note(device, { verb, name, ...act });
         };
+        // A page closes the dialog of an item that it removes or replaces itself.
+        if (verb === "replace" || (verb === "remove" && device.dialogs[number]?.name === name))
+            device.dialogs[number] = undefined;
         if (isNew) {
             record({ written: [name, note], removed: verb === "add" ? [] : wordsOf(items) });
             await view[verb]({ name, note });
         } else if (verb === "hold") {
-            const held = (device.dialogs[number] = dialog ?? { name, write: view.hold(item) });
             try {
-                await held.write(note);
+                await dialog.write(note);
                 if (items.some((other) => other.name === name)) record(edit);
             } catch (error) {
                 if (error.code !== "bad-argument" || items.some((other) => other.name === name)) throw error;
                 device.dialogs[number] = undefined;
             }
         } else {
-            // A page closes the dialog of an item that it removes itself.
-            if (verb === "remove" && device.dialogs[number]?.name === name) device.dialogs[number] = undefined;
             record({ edit, move: {}, remove: { removed: wordsOf([item]) }, clear: { removed: wordsOf(items) } }[verb]);
             await view[verb](item, verb === "move" ? draw.below(items.length) : note);
         }
@@ -168,8 +174,12 @@ class Visits {
             const isVisit = devices.length < 2 || (devices.length < DEVICES && draw.below(2));
             const device = isVisit ? await this.visit() : draw.pick(devices);
             if (draw.below(4)) await this.use(device);
-            if (draw.below(3) === 0) await this.meet(device, draw.pick(devices.filter((other) => other !== device)));
-            else if (draw.below(6) === 0) await this.reload(device);
+            if (draw.below(6) === 0) await this.reload(device);
+            else if (draw.below(2)) {
+                const peer = draw.pick(devices.filter((other) => other !== device));
+                await this.meet(device, peer);
+                for (const user of [device, peer]) if (draw.below(4)) await this.use(user);
+            }
         }
         const [first, ...others] = devices;
         for (const other of [...others, ...others.slice(0, -1)]) await this.meet(first, other);

@@ -11,6 +11,8 @@ export class Intentions {
     /** The words of all losing values, and whether one was more than a default. */
     reported = new Set();
     hasConflict = false;
+    /** The items of each time that a user has looked. */
+    screens = [];
     #acts = [];
 
     constructor(feature) {
@@ -38,8 +40,9 @@ export class Intentions {
         const { kind, isOneValue } = this.feature;
         if (isOneValue && edits.some((one) => edits.some((other) => compete(one, other)))) return true;
         return edits.some((other) => {
-            // An older tab may not show what it has received.
-            if (!areConcurrent(act, other) && !(other.device.isOlder && !act.device.isOlder)) return false;
+            // An older tab may not show what it has received, and then cannot remove it either.
+            const isHidden = act.device.isOlder !== other.device.isOlder && (other.device.isOlder || !act.written[0]);
+            if (!areConcurrent(act, other) && !isHidden) return false;
             if (other.verb === "replace" || (other.name === act.name && other.verb !== "move")) return true;
             if (other.verb === "edit" && act.removed.includes(other.name)) return true;
             if (other.verb !== "clear") return false;
@@ -51,7 +54,7 @@ export class Intentions {
         });
     }
 
-    check(items, note) {
+    #checkScreen(items) {
         const shown = wordsOf(items);
         for (const item of items) {
             assert.ok(item.name && item.note, `fragment: nobody wrote ${JSON.stringify(item)}`);
@@ -59,6 +62,11 @@ export class Intentions {
             assert.ok(item.note.split(" ").every(isOwn), `identity: ${item.name} has the note ${item.note}`);
             assert.ok(shown.indexOf(item.name) === shown.lastIndexOf(item.name), `doubled: ${item.name}`);
         }
+    }
+
+    check(items, note) {
+        for (const screen of [...this.screens, items]) this.#checkScreen(screen);
+        const shown = wordsOf(items);
         const removed = new Set(this.#acts.flatMap((act) => act.removed));
         for (const act of this.#acts) {
             const hasRival = this.#hasRival(act);
