@@ -1,7 +1,7 @@
 // What a room and its shared values tell each other about concurrent writes.
 
 /**
- * A value that this page has shown, and that has lost against a concurrent write.
+ * A value that has lost against a concurrent write.
  * @typedef {object} Conflict
  * @property {string | undefined} channel The channel's name; `undefined` for shared state.
  * @property {string[]} path The name of the CRDT, and the keys under it, such as `["app", "users/ada"]`.

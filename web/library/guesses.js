@@ -18,6 +18,7 @@ import { decodeValue, digestOf, encodeValue, fromUTF8, toHex, toUTF8 } from "./v
  * @property {string} stamp Empty for the first three kinds.
  * @property {Uint8Array} bytes
  * @property {"shown" | "lost"} [fate]
+ * @property {boolean} [wasShown]
  * @property {boolean} [isOverwrittenHere] Whether this page has replaced or removed it.
  */
 

@@ -386,6 +386,12 @@ export class KeyValue extends Watchable {
             const entry = this.#resolver.entries.get(key);
             if (entry) entry.isOverwrittenHere = true;
         }
+        // An edit that had lost before it arrived ends with this write, which its author will take for a merge.
+        const ending = writes
+            .flatMap(([key]) => this.#resolver.slots.get(key)?.entries ?? [])
+            .filter(({ kind, fate, wasShown }) => kind === "edit" && fate === "lost" && !wasShown)
+            .map((entry) => ({ entry, depth: Infinity }));
+        if (ending.length > 0) queueMicrotask(() => this.#emitLosses(ending));
         // A write that changes nothing relies on the earlier ones.
         if (assignments.length === 0) return this.#pending.size > 0 ? this.#lastWrite : undefined;
         await (this.#lastWrite = changeTogether(() => this.#showDuring(this.#write(assignments), assignments)));

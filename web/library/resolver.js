@@ -21,6 +21,7 @@ import { areEqual, decodeValue, encodeValue, isPlainObject } from "./values.js";
  * @property {Lineage[]} rivals The leaders here and above.
  * @property {string[]} objects The stamps of all guessed objects.
  * @property {string} [guessed] The leading one, if the key has nothing else.
+ * @property {boolean} isRevived Whether an earlier version has reopened the first generation of a cleared guess.
  * @property {string} [generation] That of its fields; `undefined` if it can have none.
  */
 
@@ -34,6 +35,9 @@ import { areEqual, decodeValue, encodeValue, isPlainObject } from "./values.js";
  * An entry that was shown and has lost, and how many names of its key lead to the object that it has lost with.
  * @typedef {{ entry: Entry, depth: number }} Loss
  */
+
+/** A generation that no object has. */
+const ENDED = "~g000000000000";
 
 /** @type {(name: string, parent?: Place) => Place} */
 const newPlace = (name, parent) => ({
@@ -127,6 +131,7 @@ export class Resolver {
         const [first, ...steps] = stepsOf(origin);
         let [key, place, end] = [first.name, this.#root.children.get(first.name), Infinity];
         let parent;
+        let isRevived = false;
         for (const [index, step] of steps.entries()) {
             place = place?.children.get(step.name);
             parent = this.slots.get(key);
@@ -137,6 +142,9 @@ export class Resolver {
             const entries = place?.entries.values() ?? [];
             if (generation !== current && (objects.includes(stamp) || [...entries].some(claims)))
                 generation = current ?? generation;
+            // What was cleared stays cleared, so a late write to one of its objects does not make a new one.
+            if (isRevived && current === "" && !parent?.plain && !parent?.leaders.length) generation = ENDED;
+            isRevived ||= parent?.isRevived ?? false;
             if (generation !== current) end = Math.min(end, index + 1);
             key += `/${generation && `${generation}/`}${step.name}`;
         }
@@ -157,6 +165,7 @@ export class Resolver {
         place.keys = [...groups.keys()];
         for (const [key, { entries, parent, end }] of groups) {
             const shown = entries.filter(({ fate }) => fate === "shown");
+            for (const entry of shown) entry.wasShown = true;
             this.slots.set(key, resolveSlot(key, entries, parent, place.results));
             if (end < Infinity) for (const entry of entries) entry.fate &&= "lost";
             for (const entry of shown) if (entry.fate === "lost") losses.push({ entry, depth: end });
@@ -205,5 +214,6 @@ function resolveSlot(key, entries, parent, results) {
     // The fields of an assigned object hide a value that was written at the same time.
     if (top && id && !isPlainObject(own)) top.fate = "lost";
     const generation = generationOf(own, repeated) || (deletion && !isPlainObject(own) ? undefined : "");
-    return { entries, plain, values, leaders, rivals, objects: objects.map(({ stamp }) => stamp), guessed, generation };
+    const [stamps, isRevived] = [objects.map(({ stamp }) => stamp), Boolean(isOpened && deletion)];
+    return { entries, plain, values, leaders, rivals, objects: stamps, guessed, generation, isRevived };
 }

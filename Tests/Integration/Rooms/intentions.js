@@ -65,7 +65,10 @@ export class Intentions {
     }
 
     check(items, note) {
-        for (const screen of [...this.screens, items]) this.#checkScreen(screen);
+        // An older tab passes on the rest of a deleted card, which then shows until its author learns of the deletion.
+        const isLate = this.feature.kind === "cards" && this.#acts.some(({ hasNoWitness }) => hasNoWitness);
+        for (const screen of this.screens) this.#checkScreen(screen.filter(({ name }) => name || !isLate));
+        this.#checkScreen(items);
         const shown = wordsOf(items);
         const removed = new Set(this.#acts.flatMap((act) => act.removed));
         for (const act of this.#acts) {
