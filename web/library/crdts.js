@@ -1,5 +1,8 @@
 // The CRDTs without indices. Each write resolves once it is durable on this device, and `value` shows it by then.
 import { checkArgument } from "./errors.js";
+import { DELETED, LAYOUT_VERSION } from "./generations.js";
+import { isSame } from "./merge.js";
+import { Recent } from "./recent.js";
 import { areEqual, decodeValue, encodeValue } from "./values.js";
 import { Watchable } from "./watchable.js";
 
@@ -7,7 +10,8 @@ import { Watchable } from "./watchable.js";
 /** @typedef {import("./values.js").Value} Value */
 
 /**
- * One value, of which the latest write wins.
+ * One value, of which the latest write wins. A write right after `value` was found empty is a default, which loses
+ * against every other write and every older default.
  * @template [Item=Value]
  * @extends {Watchable<Item | undefined>}
  */
@@ -15,20 +19,59 @@ export class Register extends Watchable {
     #address;
     /** @type {readonly Item[]} */
     #values = [];
+    /**
+     * The values that are defaults, which a second register repeats.
+     * @type {Uint8Array[]}
+     */
+    #defaults = [];
+    /** Whether the latest write is a default that has lost, which older tabs and native nodes show nevertheless. */
+    #isDisputed = false;
+    #placeOfDefaults;
+    /** @type {Recent<"isEmpty", boolean>} */
+    #reads = new Recent();
 
     /** @param {Address} address */
     constructor(address) {
         super(undefined);
         this.#address = address;
+        address.deletions.add(address, ([before = this.#values]) => ({
+            hasShrunk: before.length > 0 && !isSame(before.at(-1), this.value),
+            lost: isSame(before.at(-1), this.value) ? this.value : undefined,
+            remove: () => this.clear(),
+        }));
+        this.#placeOfDefaults = { stream: DELETED, path: [`default${JSON.stringify(address.names)}`] };
+        // The core reports in the order of the watches.
         address.watch(
             "register",
-            (values) => {
-                this.#values = values.map(decodeValue);
+            (values) => (this.#defaults = values),
+            (error) => this.markFailed(error),
+            this.#placeOfDefaults,
+        );
+        address.watch(
+            "register",
+            (/** @type {Uint8Array[]} */ values) => {
+                address.deletions.note(address, this.#values);
+                const former = this.#values.at(-1);
+                const defaults = values.filter((bytes) => this.#defaults.some((other) => areEqual(bytes, other)));
+                if (defaults.length > 0 && values.length > 1) address.host.tell("layout", LAYOUT_VERSION);
+                const edits = values.filter((bytes) => !defaults.includes(bytes));
+                this.#values = [...defaults.reverse(), ...edits].map(decodeValue);
+                const index = this.#values.findIndex((value) => isSame(value, former));
+                // Only older tabs and native nodes leave the defaults in place when they write.
+                const isUnseen = index >= 0 || (this.#isDisputed && this.#defaults.length > 0 && values.length > 0);
+                if (isUnseen && !isSame(former, this.#values.at(-1)))
+                    address.reportLoss(former, index >= 0 && index < defaults.length);
+                this.#isDisputed = edits.length > 0 && edits.at(-1) !== values.at(-1);
                 this.publish(this.#values.at(-1));
                 this.markLoaded();
             },
             (error) => this.markFailed(error),
         );
+    }
+
+    get value() {
+        this.#reads.note("isEmpty", this.#values.length === 0);
+        return this.#values.at(-1);
     }
 
     /** All values that were written concurrently. The last one is `value`. */
@@ -38,11 +81,15 @@ export class Register extends Watchable {
 
     /** @param {Item} value */
     async set(value) {
-        await this.#address.edit([[[], "write", encodeValue(value)]]);
+        const [bytes, isDefault] = [encodeValue(value), this.#reads.get("isEmpty")];
+        const { stream, path } = this.#placeOfDefaults;
+        const note = isDefault ? [stream, path, "write", bytes] : [stream, [], "clear", path[0]];
+        this.#reads.clear();
+        await this.#address.edit([[[], "write", bytes]], isDefault || this.#defaults.length > 0 ? [note] : []);
     }
 
-    clear() {
-        return this.#address.edit([[[], "write", null]]);
+    async clear() {
+        await this.#address.edit([[[], "write", null]]);
     }
 }
 
@@ -57,9 +104,15 @@ export class Counter extends Watchable {
     constructor(address) {
         super(0);
         this.#address = address;
+        address.deletions.add(address, ([before = this.value]) => ({
+            hasShrunk: before !== 0 && before !== this.value,
+            lost: (before && this.value) || undefined,
+            remove: () => this.reset(),
+        }));
         address.watch(
             "counter",
             (value) => {
+                address.deletions.note(address, this.value);
                 this.publish(value);
                 this.markLoaded();
             },
@@ -73,8 +126,8 @@ export class Counter extends Watchable {
     }
 
     /** Cancels the additions that this node has seen. */
-    reset() {
-        return this.#address.edit([[[], "reset"]]);
+    async reset() {
+        await this.#address.edit([[[], "reset"]]);
     }
 }
 
@@ -92,9 +145,18 @@ export class SharedSet extends Watchable {
     constructor(address) {
         super([]);
         this.#address = address;
+        address.deletions.add(address, (/** @type {(readonly Item[])[]} */ [before = this.value]) => {
+            const kept = before.filter((value) => this.has(value));
+            return {
+                hasShrunk: kept.length < before.length,
+                lost: kept.length > 0 ? kept : undefined,
+                remove: () => Promise.all(kept.map((value) => this.delete(value))),
+            };
+        });
         address.watch(
             "set",
             (elements) => {
+                address.deletions.note(address, this.value);
                 this.#elements = elements;
                 this.publish(elements.map(decodeValue));
                 this.markLoaded();
