@@ -42,7 +42,10 @@ struct InputCodingTests {
         try check(Raft.Settings(), unnamed: ["priorities"])
         try check(Swim.Settings())
         try check(Heartbeat.Settings())
-        try check(Gossip.Settings(), unnamed: ["key"])
+        try check(Gossip.Settings(), unnamed: ["keepsDeletions", "key"])
+        var keeping = Gossip.Settings()
+        keeping.keepsDeletions = true
+        #expect(try roundTrip(keeping) == keeping)
         try check(Broadcast.Settings())
         try check(HyParView.Settings())
         try check(Plumtree.Settings())

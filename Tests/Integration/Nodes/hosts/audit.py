@@ -146,13 +146,13 @@ def repair(cluster: Cluster, rng: random.Random) -> None:
 
 
 def back_up(cluster: Cluster, node: Node, name: str) -> tuple[Node, str, bool] | None:
-    """Returns a confirmed backup, and whether it is complete. After a failure it may try again in a healthy cluster."""
+    """Returns a confirmed backup, which may list omissions. After a failure it may try again in a healthy cluster."""
     for is_retry in (False, True):
         since = position()
         status, output = cluster.command(node, "backup", node.name, name, "--json")
         if status == 0 or status == 1 and re.search(r'"confirmed": ?true', output):
             note_backup(node, name, is_complete=status == 0, since=since, has_omissions=status == 1)
-            return node, name, status == 0
+            return node, name, True
         if is_retry:
             record("unconfirmed", text=output)
         elif not cluster.is_calm(30) or wait(cluster, lambda: unsettled(cluster), 10):
@@ -169,14 +169,14 @@ def note_backup(node: Node, name: str, **fields: int) -> None:
 
 def restore(cluster: Cluster, clients: Clients, backup: tuple[Node, str, bool], rng: random.Random) -> None:
     """Replaces the cluster by a new one on the host of the backup, with either consensus."""
-    source, name, is_complete = backup
+    source, name, is_confirmed = backup
     cluster.stop(cluster.members)
     regrows = "regrowth" in cluster.plan["options"]
     is_bft = rng.random() < 0.15 and not regrows
     nodes = [cluster.new_node(source.host) for _ in range(4 if is_bft else 1 if regrows else rng.choice([1, 1, 3]))]
     options = ["--consensus", "bft"] if is_bft else []
     status, output = cluster.command(source, "restore", name, *(node.name for node in nodes), *options)
-    has_failed = status != (0 if is_complete else 1)
+    has_failed = status != (0 if is_confirmed else 1)
     record("restore", name=name, failure=output if has_failed else "")
     if has_failed:
         return
