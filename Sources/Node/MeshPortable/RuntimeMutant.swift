@@ -110,6 +110,8 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
     case syncUsesOldRefill
     /// A node is ready before it has applied the log of its group.
     case readyBeforeLog
+    /// A node is ready, or has synced, before it has fetched a channel that it joins by itself.
+    case readyBeforeFirstCopy
     /// The disk of a Byzantine voter counts as replaceable, although the voter cannot start without it.
     case neededDiskApproved
     /// A channel that only one node has opened gets no other copy.

@@ -93,6 +93,8 @@ def generate(seed: int, has_old: bool = False) -> Plan:
         strain(rng, plan)
     steps = theme(rng, plan)
     size = plan["size"]
+    # Up to three nodes of this release all join a channel by themselves.
+    plan["joins_channel"] = has_old or theme is not outage or size > 3
     plan["old"] = min(plan["old"], size)
     if "roll-back" in (actions := [step["do"] for step in steps]):
         snapshot = make_step(rng, "snapshot", True, steps[actions.index("roll-back")]["rolling"])

@@ -21,15 +21,17 @@ package final class ChannelStorage: ChannelFiles {
     /// The node's log folder, or that of a closed channel's creator.
     private let root: String
     private let settings: Storage.Settings
+    private let space: SpaceGate
     private var membershipFile: Int32 = -1
     private var log: ChannelLog?
     private var damagedCopies: DamagedChannelCopies
     /// Whether the files are among those whose descriptors the node limits.
     var isCounted: Bool = false
 
-    init(_ qualified: Bytes, in folder: String, settings: Storage.Settings) {
+    init(_ qualified: Bytes, in folder: String, settings: Storage.Settings, space: SpaceGate) {
         (root, name) = ChannelDirectory.location(of: qualified, in: folder)
         self.settings = settings
+        self.space = space
         let damaged = "\(root)/damaged-channels"
         damagedCopies = DamagedChannelCopies(in: damaged, prefix: ChannelDirectory.path(of: name, in: damaged))
     }
@@ -136,11 +138,19 @@ package final class ChannelStorage: ChannelFiles {
     }
 
     package func commit(_ records: [Channel.Stable.Record]) throws(FileError) {
+        guard hasRoom(for: records) else { throw .full(path: logPath) }
         if log == nil {
             try ChannelDirectory.make("\(root)/channels")
             log = try ChannelLog(opening: logPath, settings: settings)
         }
         try log?.commit(records)
+    }
+
+    private func hasRoom(for records: [Channel.Stable.Record]) -> Bool {
+        guard space.isLimited, !records.contains(where: \.discardsData), let disk = space.measure() else { return true }
+        var content: WireWriter = WireWriter.counting()
+        for record in records { record.encode(into: &content) }
+        return disk.hasRoom(forCopy: Int64(content.count))
     }
 
     package func reopenLog(pendingCount: Int) throws(FileError) -> ChannelDamage? {

@@ -59,7 +59,9 @@ package struct NativeChannelPlatform: ChannelPlatform {
     }
 
     package func files(of name: Bytes) -> ChannelStorage? {
-        host.configuration.folder.map { ChannelStorage(name, in: $0, settings: host.configuration.storage) }
+        host.configuration.folder.map {
+            ChannelStorage(name, in: $0, settings: host.configuration.storage, space: host.configuration.space)
+        }
     }
 
     package mutating func didUse(_ files: inout ChannelStorage) {

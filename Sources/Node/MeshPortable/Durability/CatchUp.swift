@@ -18,8 +18,13 @@ package struct CatchUp: Procedure {
     /// The members that have made no offer.
     package private(set) var unheard: [NodeID] = []
 
-    package init(with peer: NodeID?, without excused: [NodeID], within timeout: Interval, at now: Instant) {
-        (self.peer, endTime, refill) = (peer, now + timeout, Refill(of: Self.kinds, at: now))
+    /// - Parameter fetchesChannels: Whether to wait for channels too, which the node may have joined after comparing.
+    package init(
+        with peer: NodeID?, without excused: [NodeID], fetchesChannels: Bool = false, within timeout: Interval,
+        at now: Instant
+    ) {
+        let kinds: [DataKind] = Self.kinds + (fetchesChannels ? [.channels] : [])
+        (self.peer, endTime, refill) = (peer, now + timeout, Refill(of: kinds, at: now))
         refill.excuse(excused)
     }
 

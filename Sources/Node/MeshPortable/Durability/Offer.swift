@@ -6,6 +6,10 @@ package struct Offer: Sendable {
     let run: UInt64
     /// By the raw value of their kind.
     private var lists: [[Holding]] = DataKind.allCases.map { _ in [] }
+    /// The open channels of which the asker is no replica yet; only it knows whether it is about to become one.
+    package private(set) var joinable: [Holding] = []
+    /// Takes the place of a kind in the pages of ``joinable``, which earlier releases skip.
+    private static var joinableTag: UInt8 { 0x80 | DataKind.channels.rawValue }
     /// Whether some kind could not be listed, so that the peer may hold more.
     package var isPartial: Bool = false
 
@@ -23,6 +27,18 @@ package struct Offer: Sendable {
         let isForAll: Bool = (kind == .store || kind == .gossip) && view.leader == view.own
         let isWanted: Bool = isForAll && !view.outsiders.contains(asker)
         lists[Int(kind.rawValue)] += holdings.filter { $0.isHeld && (isWanted || $0.replicas.contains(asker)) }
+        guard kind == .channels else { return }
+        joinable = holdings.filter { $0.isHeld && !$0.isSecret && !$0.replicas.contains(asker) }
+    }
+
+    /// Makes those of ``joinable`` part of the offer that the asker has joined or will join.
+    package mutating func accept(_ flags: [Bool]) {
+        #if MUTANTS
+        if RuntimeMutant.readyBeforeFirstCopy.isEnabled { return }
+        #endif
+        for (holding, isExpected) in zip(exchange(&joinable, with: []), flags) where isExpected {
+            lists[Int(DataKind.channels.rawValue)].append(holding)
+        }
     }
 
     package var items: [Bytes] {
@@ -33,10 +49,11 @@ package struct Offer: Sendable {
         for kind in DataKind.allCases where !self[kind].isEmpty {
             items += Holding.pages(of: self[kind], after: [kind.rawValue])
         }
+        if !joinable.isEmpty { items += Holding.pages(of: joinable, after: [Self.joinableTag]) }
         return items
     }
 
-    init?(items: [Bytes]?) {
+    package init?(items: [Bytes]?) {
         guard let items, var reader = items.first.map({ WireReader($0) }), let run = try? reader.number() else {
             return nil
         }
@@ -45,9 +62,11 @@ package struct Offer: Sendable {
         for item in items.dropFirst() {
             reader = WireReader(item)
             // A later release may have more kinds.
-            guard let kind = (try? reader.byte()).flatMap({ DataKind(rawValue: $0) }) else { continue }
+            guard let tag = try? reader.byte(), tag == Self.joinableTag || DataKind(rawValue: tag) != nil else {
+                continue
+            }
             guard let holdings = try? Holding.list(in: &reader) else { return nil }
-            lists[Int(kind.rawValue)] += holdings
+            if tag == Self.joinableTag { joinable += holdings } else { lists[Int(tag)] += holdings }
         }
     }
 }

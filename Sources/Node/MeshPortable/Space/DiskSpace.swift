@@ -41,6 +41,13 @@ package struct DiskSpace: Equatable, Sendable {
         free < reserve + (hasAlarm ? step : 0) ? 0 : (free - reserve + margin) / Self.costOfData
     }
 
+    /// Whether the node can still restart and delete after it has stored this much that peers have accepted already.
+    ///
+    /// Own writes use at most a quarter of the margin, so they always pass. So does a page, which may hold deletions.
+    package func hasRoom(forCopy byteCount: Int64) -> Bool {
+        byteCount <= 4_096 || free - byteCount >= margin / 2 + segment
+    }
+
     /// Whether a compaction that writes this much leaves room for its segment and for the other files.
     package func fits(_ byteCount: Int64) -> Bool { byteCount + segment + step <= free }
 

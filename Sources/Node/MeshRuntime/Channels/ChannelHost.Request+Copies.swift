@@ -37,6 +37,10 @@ extension ChannelHost.Request {
         Self(.confirm(holdings, of: asker), reply) { if case .flags(let flags) = $0 { flags } else { nil } }
     }
 
+    static func expects(_ names: [Bytes], from peer: NodeID, _ reply: @escaping Reply<[Bool]>) -> Self {
+        Self(.expects(names, from: peer), reply) { if case .flags(let flags) = $0 { flags } else { nil } }
+    }
+
     static func dependencies(_ reply: @escaping Reply<[Obstacle]>) -> Self {
         Self(channels: .stored(nil, publishes: false), reply) { ChannelData.obstacles(of: $0) }
     }

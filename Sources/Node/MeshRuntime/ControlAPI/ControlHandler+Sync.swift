@@ -38,7 +38,8 @@ extension ControlHandler {
             guard error == .outcomeUnknown else { throw error }
         }
         let channels = try await mesh.syncChannels(with: peer)
-        let (lacking, unheard) = try await mesh.syncCopies(with: peer, without: excused)
+        let (lacking, unheard) = try await mesh.syncCopies(
+            with: peer, without: excused, fetchesChannels: channels.problems.isEmpty)
         let status = try await mesh.status
         let separate = try await mesh.inspect { $0.liveSeparateLogMembers ?? [] }
         var diverged = status.problems.filter { problem in

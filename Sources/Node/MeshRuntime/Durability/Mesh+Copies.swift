@@ -40,14 +40,16 @@ extension Mesh {
     /// Waits until the node has what its peers hold for it now, and has counted and begun to repair its own copies.
     ///
     /// - Returns: Why it may lack something, and the members that it has done without.
-    func syncCopies(with peer: NodeID?, without excused: [NodeID]) async throws(MeshError) -> (
+    func syncCopies(with peer: NodeID?, without excused: [NodeID], fetchesChannels: Bool) async throws(MeshError) -> (
         problems: [String], unheard: [NodeID]
     ) {
         // A peer that has just gone down costs the timeout of one question.
         let timeout: Interval = max(configuration.operationTimeout, PeerQuery.offers.timeout * 2)
         try await copies.wait(atMost: timeout) { $0.refilling == nil }
         if copies.refilling != nil, let refill = copies.refill { return ([refill.explanation], []) }
-        var catchUp: CatchUp = CatchUp(with: peer, without: excused, within: timeout, at: SystemClock.now.elapsed)
+        var catchUp: CatchUp = CatchUp(
+            with: peer, without: excused, fetchesChannels: fetchesChannels, within: timeout, at: SystemClock.now.elapsed
+        )
         if asksAfresh {
             catchUp = try await run(catchUp)
             guard catchUp.hasSucceeded else { return ([catchUp.refill.explanation], []) }

@@ -41,6 +41,16 @@ struct ChannelCopiesTests {
         #expect(try run("channel delete b notes").contains("copies remain on"))
     }
 
+    @Test("A node that has synced has all of a channel that was created in its absence")
+    func firstCopy() throws {
+        _ = nodes.stop("b")
+        for _ in 0..<12 { try run("channel append a notes s \(String(repeating: "x", count: 100_000))") }
+        try nodes.start("b")
+        #expect(try nodes.eventually { try nodes.mesh("sync", "b").status == 0 })
+        nodes.kill("a")
+        #expect(try nodes.mesh("channel", "read", "b", "notes", "s").output.utf8.count > 1_200_000)
+    }
+
     @Test("Every read of a misspelt channel says so, and creates nothing")
     func misspelt() throws {
         for line in ["read a typo", "read a typo s", "read b typo s counter", "list a typo", "status a typo"] {

@@ -85,7 +85,7 @@ class Bulk:
 
     def join_channel(self) -> None:
         for node in self.cluster.running if "channel" in self.counts else []:
-            if node.call("PUT", f"/channels/{CHANNEL}").status == 200:
+            if not self.cluster.plan["joins_channel"] or node.call("PUT", f"/channels/{CHANNEL}").status == 200:
                 self.channel_members.append(node)
 
     def load(self, nodes: list[Node], rng: random.Random) -> None:

@@ -51,6 +51,8 @@ package enum ChannelRequest: Sendable {
     case cancelDeparture
     case holdings
     case confirm([Holding], of: NodeID)
+    /// Asks which of a peer's open channels this node has joined, or will join by itself.
+    case expects([Bytes], from: NodeID)
     /// Exchanges batches with a peer without waiting for the next round; gets no answer.
     case reconcile([Bytes], with: NodeID)
 

@@ -30,6 +30,19 @@ extension DurableChannelHost {
         vacancies.reviewTime = now.elapsed + (joinedCount == Self.joinLimit ? .zero : ChannelPeers.gracePeriod / 4)
     }
 
+    /// Returns for each of a peer's open channels whether this node has joined it, or may be about to.
+    func expects(_ names: [Bytes], from peer: NodeID) -> [Bool] {
+        let vacant: SortedSet<Bytes> = SortedSet(vacantChannels().map { $0.name })
+        let table: MembershipTable<Platform.Keys> = platform.memberships
+        let mayJoin: Bool = context.plan.copies > 1 && peers.linked.contains(peer)
+        return names.map { name in
+            if left.contains(name) { return false }
+            if hasFiles(name) { return read(name) { $0.isPaused } != true }
+            // Until the peer's record arrives, the node cannot tell whether there is a vacancy.
+            return vacant.contains(name) || mayJoin && table.record(of: name, by: peer)?.state != .stored
+        }
+    }
+
     /// Returns the channels that this node may join, and can fetch from a linked peer.
     private func vacantChannels() -> [(name: Bytes, delay: Interval)] {
         guard context.plan.copies > 1 else { return [] }

@@ -42,6 +42,7 @@ extension DurableChannelHost {
         case .cancelDeparture: peers.departureCount = max(0, peers.departureCount - 1)
         case .holdings: return .holdings(try holdings(at: now))
         case .confirm(let holdings, of: let asker): return .flags(confirm(holdings, of: asker, at: now))
+        case .expects(let names, from: let peer): return .flags(expects(names, from: peer))
         case .reconcile(let names, with: let peer): reconcile(names, with: peer, at: now)
         case .list: return .names(try listed { $0.name })
         case .readWarning(let name):
