@@ -10,9 +10,14 @@ const NAME_LIMIT = 64;
 /** Where a CRDT is: in a channel, in one of its streams, and under a path of map keys. */
 export class Address {
     isCausal = true;
+    /** Half of a channel's message, which leaves room for the path and a piece of the value. */
+    keyLimit = 16 * 1024;
+    /** The core's limit. */
+    valueLimit = 8 * 1024 * 1024;
     /** Whether a peer has deleted a key above. */
-    #hasEnded = false;
+    hasEnded = false;
     #key = "";
+    kind = "";
     #crdts;
     #deletionWatchers;
 
@@ -34,6 +39,7 @@ export class Address {
         this.host = host;
         this.channel = channel;
         this.channelName = name;
+        this.scope = JSON.stringify(channel);
         this.names = names;
         this.deletions = deletions;
         this.#crdts = crdts;
@@ -56,7 +62,8 @@ export class Address {
             const { host, channel, deletions } = this;
             const address = new Address(host, channel, names, this.#crdts, this.#deletionWatchers, deletions);
             address.#key = key;
-            address.#hasEnded = this.#hasEnded;
+            address.kind = kind;
+            address.hasEnded = this.hasEnded;
             this.#crdts.set(key, new Type(address));
         }
         return this.#crdts.get(key);
@@ -64,13 +71,13 @@ export class Address {
 
     /** Makes the CRDT here refuse edits, because they would land in another value. `child` then makes a new one. */
     end() {
-        this.#hasEnded = true;
+        this.hasEnded = true;
         this.#crdts.delete(this.#key);
         this.#crdts = new Map();
     }
 
     checkWritable() {
-        checkArgument(!this.#hasEnded, "this value was deleted by another writer; get it from its channel again");
+        checkArgument(!this.hasEnded, "this value was deleted by another writer; get it from its channel again");
     }
 
     /** @param {import("./values.js").Value} lost */
@@ -85,10 +92,15 @@ export class Address {
      * @param {Uint8Array} bytes
      */
     async hasLost(key, bytes) {
+        return (await this.rivalsOf(key)).some((value) => areEqual(value, bytes));
+    }
+
+    /** @param {string} key */
+    async rivalsOf(key) {
         const register = { ...this.describe("register"), path: [...this.names.slice(1), key] };
         /** @type {Uint8Array[]} */
         const values = await this.host.readOnce(register).catch(() => []);
-        return values.slice(0, -1).some((value) => areEqual(value, bytes));
+        return values.slice(0, -1);
     }
 
     /**
@@ -110,7 +122,7 @@ export class Address {
             .watch((call) => ["call", call, "channel.watch", { ...this.describe(type), ...place }], receive)
             .catch((error) => {
                 fail(error);
-                this.host.report(error);
+                if (!place) this.host.report(error);
             });
     }
 

@@ -4,6 +4,7 @@ import { mergeContext } from "./conflicts.js";
 import { Emitter } from "./emitter.js";
 import { checkArgument, checkedOptions, MeshError, toError } from "./errors.js";
 import { importKeyPair, randomBytes } from "./keys.js";
+import { NativeSync } from "./native-sync.js";
 import { toMilliseconds, toPeer } from "./peer.js";
 import { checkName, decodeValue, fromUTF8 } from "./values.js";
 
@@ -56,6 +57,7 @@ const SYNC_PAUSE = 250;
  */
 export class ChannelRoom extends Emitter {
     #host;
+    #nativeSync;
     /** @type {Map<string, Channel>} */
     #channels = new Map();
     /** @type {Map<string, ClosedChannel>} */
@@ -122,6 +124,7 @@ export class ChannelRoom extends Emitter {
     constructor({ host, link, name, hasHub }, moreEvents = []) {
         super(["join", "leave", "peers", "status", "conflict", "error", "signal", ...moreEvents]);
         this.#host = host;
+        this.#nativeSync = new NativeSync(host, this);
         /** The link that was joined. Whoever has it can join with the same role. */
         this.link = link;
         /** The name that peers see. */
@@ -155,8 +158,6 @@ export class ChannelRoom extends Emitter {
             const peer = this.peer(id);
             if (!peer) return;
             this.#joined.set(id, peer);
-            if (peer.role === "member")
-                for (const channel of [undefined, ...this.#channels.values()]) this.#syncWithNativeNode(channel);
             this.emit("join", peer);
         });
         host.handle("leave", (event) => {
@@ -211,7 +212,6 @@ export class ChannelRoom extends Emitter {
         if (opened) return opened;
         const channel = new Channel(this.#host, name, this.id);
         this.#channels.set(name, channel);
-        this.#syncWithNativeNode(channel);
         return channel;
     }
 
@@ -284,12 +284,19 @@ export class ChannelRoom extends Emitter {
         };
         let ids = [];
         const deadline = performance.now() + timeout;
+        const timeLeft = () => Math.max(1, Math.ceil(deadline - performance.now()));
+        const compare = () => this.#host.call("sync", { timeout: timeLeft(), ...required });
+        const context = mergeContext(this.#host);
         for (let left = timeout; left > 0; left = deadline - performance.now()) {
             if (this.#peers.length < peers && !this.#status.closed) {
                 await this.#peersChange(left);
                 continue;
             }
-            ids = await this.#host.call("sync", { timeout: Math.ceil(left), ...required });
+            const { copyCount } = context;
+            ids = await compare();
+            await this.#nativeSync.copyAfterSync(ids, required.channels);
+            await this.#nativeSync.copyRest(timeLeft());
+            if (context.copyCount > copyCount) ids = await this.#host.finishWrites().then(compare);
             if (ids.length >= peers) return ids;
             await this.#peersChange(Math.min(left, SYNC_PAUSE));
         }
@@ -339,7 +346,7 @@ export class ChannelRoom extends Emitter {
      * kept. It fails with `undeliverable` if a peer has not confirmed a broadcast; the room is closed then too.
      */
     leave() {
-        return (this.#leaving ??= this.#host.leave());
+        return (this.#leaving ??= this.#host.leave(() => this.#nativeSync.copyBeforeLeaving()));
     }
 
     /** @protected */
@@ -377,16 +384,6 @@ export class ChannelRoom extends Emitter {
         this.emit("peers", peers);
         const links = peers.filter((peer) => peer.link !== "forwarded").length;
         if (links !== this.#status.links) this.#update({ links });
-    }
-
-    /**
-     * Native nodes do not read guesses. A tab that has their data need not guess, and stores its writes for them.
-     * @param {Channel | undefined} channel By default, the shared state.
-     */
-    async #syncWithNativeNode(channel) {
-        if (!this.#peers.some(({ role }) => role === "member")) return;
-        const ids = await this.sync({ channels: channel ? [channel] : [] }).catch(() => []);
-        if (ids.some((id) => this.peer(id)?.role === "member")) mergeContext(this.#host).native.add(channel?.name);
     }
 
     #reportOlderTabs() {

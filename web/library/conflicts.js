@@ -13,8 +13,17 @@
  * @typedef {object} MergeContext
  * @property {string} id This node's.
  * @property {(conflict: Conflict) => void} [report] Is missing until the application listens.
- * @property {Set<string | undefined>} native The channels, and with `undefined` the shared state, that were synced with
- *     a native node which is still present.
+ * @property {Set<string>} native The scopes that were synced with a native node which is still present.
+ * @property {Copier[]} copiers
+ * @property {number} copyCount How many writes they have begun.
+ */
+
+/**
+ * A value that native nodes may read otherwise than tabs do.
+ * @typedef {object} Copier
+ * @property {{ scope: string, hasEnded?: boolean }} place A scope is a channel's name as JSON; empty for shared state.
+ * @property {boolean} isDue
+ * @property {() => Promise<void>} copy Stores it for them.
  */
 
 /** @type {WeakMap<object, MergeContext>} */
@@ -22,7 +31,7 @@ const contexts = new WeakMap();
 
 /** @param {object} host */
 export function mergeContext(host) {
-    const context = contexts.get(host) ?? { id: "", native: new Set() };
+    const context = contexts.get(host) ?? { id: "", native: new Set(), copiers: [], copyCount: 0 };
     contexts.set(host, context);
     return context;
 }

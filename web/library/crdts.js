@@ -1,8 +1,9 @@
 // The CRDTs without indices. Each write resolves once it is durable on this device, and `value` shows it by then.
+import { mergeContext } from "./conflicts.js";
 import { checkArgument } from "./errors.js";
 import { DELETED, LAYOUT_VERSION } from "./generations.js";
 import { isSame } from "./merge.js";
-import { Recent } from "./recent.js";
+import { Reads } from "./recent.js";
 import { areEqual, decodeValue, encodeValue } from "./values.js";
 import { Watchable } from "./watchable.js";
 
@@ -27,8 +28,12 @@ export class Register extends Watchable {
     /** Whether the latest write is a default that has lost, which older tabs and native nodes show nevertheless. */
     #isDisputed = false;
     #placeOfDefaults;
-    /** @type {Recent<"isEmpty", boolean>} */
-    #reads = new Recent();
+    /** @type {import("./conflicts.js").Copier} */
+    #copier;
+    /** The writes that are on their way, which a copy would replace. */
+    #writeCount = 0;
+    /** @type {Reads<"isEmpty", boolean>} */
+    #reads = new Reads();
 
     /** @param {Address} address */
     constructor(address) {
@@ -40,6 +45,8 @@ export class Register extends Watchable {
             remove: () => this.clear(),
         }));
         this.#placeOfDefaults = { stream: DELETED, path: [`default${JSON.stringify(address.names)}`] };
+        this.#copier = { place: address, isDue: false, copy: () => this.#copy() };
+        mergeContext(address.host).copiers.push(this.#copier);
         // The core reports in the order of the watches.
         address.watch(
             "register",
@@ -62,6 +69,8 @@ export class Register extends Watchable {
                 if (isUnseen && !isSame(former, this.#values.at(-1)))
                     address.reportLoss(former, index >= 0 && index < defaults.length);
                 this.#isDisputed = edits.length > 0 && edits.at(-1) !== values.at(-1);
+                this.#copier.isDue = defaults.length > 0 && (edits.at(-1) ?? defaults.at(-1)) !== values.at(-1);
+                if (this.#copier.isDue) address.host.tell("uncopied");
                 this.publish(this.#values.at(-1));
                 this.markLoaded();
             },
@@ -70,7 +79,7 @@ export class Register extends Watchable {
     }
 
     get value() {
-        this.#reads.note("isEmpty", this.#values.length === 0);
+        this.#reads.current.note("isEmpty", this.#values.length === 0);
         return this.#values.at(-1);
     }
 
@@ -81,15 +90,29 @@ export class Register extends Watchable {
 
     /** @param {Item} value */
     async set(value) {
-        const [bytes, isDefault] = [encodeValue(value), this.#reads.get("isEmpty")];
+        const isDefault = this.#reads.current.get("isEmpty");
+        this.#reads.current.clear();
+        await this.#write(encodeValue(value), isDefault);
+    }
+
+    /** Writes the winner again for native nodes, which show the latest write. */
+    async #copy() {
+        if (!this.#copier.isDue || this.#writeCount > 0) return;
+        mergeContext(this.#address.host).copyCount++;
+        await this.#write(encodeValue(this.#values.at(-1)), !this.#isDisputed);
+    }
+
+    /** @type {(bytes: Uint8Array | null, isDefault?: boolean) => Promise<void>} */
+    async #write(bytes, isDefault) {
         const { stream, path } = this.#placeOfDefaults;
         const note = isDefault ? [stream, path, "write", bytes] : [stream, [], "clear", path[0]];
-        this.#reads.clear();
-        await this.#address.edit([[[], "write", bytes]], isDefault || this.#defaults.length > 0 ? [note] : []);
+        const write = this.#address.edit([[[], "write", bytes]], isDefault || this.#defaults.length > 0 ? [note] : []);
+        this.#writeCount++;
+        await write.finally(() => this.#writeCount--);
     }
 
     async clear() {
-        await this.#address.edit([[[], "write", null]]);
+        await this.#write(null, false);
     }
 }
 

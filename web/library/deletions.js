@@ -15,6 +15,8 @@ import { fromUTF8, toHex } from "./values.js";
 
 /** Precedes the key of a notice in a second key, which the next write of a value under the deleted key clears. */
 const VACANT = "vacant";
+/** Precedes the names of a map in the key under which its notes are, so that native nodes do not list them. */
+export const NOTES = "notes";
 
 export class Deletions {
     /** @type {Map<Address, { remnant: Remnant, isSequence: boolean }>} */
@@ -79,7 +81,8 @@ export class Deletions {
         this.#announced.note(key, true);
         const id = randomBytes(8);
         this.#own.add(key).add(toHex(id));
-        return [key, VACANT + key].map((name) => [DELETED, [name], "write", id]);
+        const notices = [key, VACANT + key].map((name) => [DELETED, [name], "write", id]);
+        return [...notices, [DELETED, [], "clear", NOTES + key]];
     }
 
     /**
@@ -121,6 +124,8 @@ export class Deletions {
                 remove().catch(() => {});
                 address.reportLoss(lost);
             }
+            // An edit of a map, or of what was in it, would make a fragment. Any other makes a whole value.
+            if (address.kind !== "map" && JSON.stringify(address.names) === key) continue;
             this.#members.delete(address);
             address.end();
         }

@@ -2,7 +2,7 @@
 //
 // An object has an identity, its generation, which is part of the keys of its fields. A write to a deleted or replaced
 // object therefore never shows in another. A map presents those keys without the generations, as `user/age`.
-import { isPlainObject } from "./values.js";
+import { encodeValue, isPlainObject } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 
@@ -19,6 +19,14 @@ const EMPTY = Object.freeze({});
 /** @param {Value} value */
 export function isGeneration(value) {
     return typeof value === "string" && /^~g[0-9a-f]{12}$/.test(value);
+}
+
+/**
+ * Returns the value of an object's own key.
+ * @param {string} [generation]
+ */
+export function objectValue(generation) {
+    return encodeValue(generation ? { [MARK]: generation } : {});
 }
 
 /**

@@ -2,10 +2,11 @@
 //
 // Invariant: neither a guess nor an edit of it is stored under the key that it stands for, so it overwrites nothing.
 // Each has records of its own, named by its stamp, and every node computes the same value from the same records.
+// Only for native nodes is that value copied to the key; see copies.js.
 import { DELETED, ID, isGeneration, MARK } from "./generations.js";
 import { randomBytes } from "./keys.js";
 import { isSame, merge } from "./merge.js";
-import { decodeValue, digestOf, encodeValue, fromUTF8, toHex, toUTF8 } from "./values.js";
+import { areEqual, decodeValue, digestOf, encodeValue, fromUTF8, toHex, toUTF8 } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 
@@ -14,7 +15,7 @@ import { decodeValue, digestOf, encodeValue, fromUTF8, toHex, toUTF8 } from "./v
  * @typedef {object} Entry
  * @property {string} stored
  * @property {string} key
- * @property {string} kind `value`, `id`, `deletion`, `guess`, `edit` or `claim`.
+ * @property {string} kind `value`, `id`, `deletion`, `guess`, `edit`, `claim`, `base` or `copy`.
  * @property {string} stamp Empty for the first three kinds.
  * @property {Uint8Array} bytes
  * @property {"shown" | "lost"} [fate]
@@ -28,7 +29,11 @@ import { decodeValue, digestOf, encodeValue, fromUTF8, toHex, toUTF8 } from "./v
 export const FLAG = toUTF8("~g000000000000");
 /** A stamp has the time, the digest of the guessed value, and a random part; these are the ends of the first two. */
 const [TIME_END, DIGEST_END] = [9, 17];
-const RECORD = new RegExp(`^(?:${MARK}|${DELETED})/~(guess|edit|claim)(\\w{25})/(.*)$`, "s");
+const STAMP_LENGTH = 25;
+/** The rank of a value that an application has written; more than a key ever has guesses. */
+export const WRITTEN = 1e6;
+const RECORD = new RegExp(`^(?:${MARK}|${DELETED})/~(guess|edit|claim|base|copy)(\\w{25})/(.*)$`, "s");
+const NOTE = new RegExp(`^${DELETED}/~(claim|base|copy)\\w{25}/`);
 const EMPTY_OBJECT = new RegExp(`^${DELETED}/(.*)/~guess(\\w{25})$`, "s");
 
 /** Takes the place of a value in a write. */
@@ -45,12 +50,51 @@ export class Guess {
     }
 }
 
+/** Takes the place of a value that the library writes by itself. */
+export class Copy {
+    /**
+     * @param {Uint8Array} bytes
+     * @param {number} rank The number of edits in it.
+     * @param {boolean} hasGuesses Whether it includes the guesses of its key.
+     */
+    constructor(bytes, rank, hasGuesses = true) {
+        this.bytes = bytes;
+        this.hasGuesses = hasGuesses;
+        this.stamp = digestOf(bytes).padEnd(STAMP_LENGTH, "0");
+        // It looks like a generation, so that earlier versions hide it.
+        this.note = toUTF8(`~g${String(Math.min(rank, WRITTEN - 1)).padStart(12, "0")}`);
+    }
+}
+
+/**
+ * Returns `WRITTEN`, unless the entries of a key say that this value is a copy. A mere default has the rank 0.
+ * @type {(entries: Entry[], bytes: Uint8Array) => number}
+ */
+export function rankOf(entries, bytes) {
+    const note = entries.find(({ kind, stamp }) => kind === "copy" && stamp.startsWith(digestOf(bytes)));
+    return note ? Number(fromUTF8(note.bytes).slice(2)) : WRITTEN;
+}
+
+/**
+ * Whether a record only says something about other keys, and so means nothing to native nodes and older tabs.
+ * @param {string} stored
+ */
+export function isNote(stored) {
+    return NOTE.test(stored);
+}
+
+/** @type {(key: string, limit: number) => boolean} */
+export function hasRoomForRecords(key, limit) {
+    return toUTF8(recordKey("guess", "", key)).length + STAMP_LENGTH <= limit;
+}
+
 /**
  * @param {Value} value
  * @param {string} [former] The stamp of a guess whose rank the new one takes over.
  */
 export function newStamp(value, former) {
-    const rank = Date.now().toString(36).padStart(TIME_END, "0") + digestOf(toUTF8(JSON.stringify(value)));
+    const text = JSON.stringify(value, (_, part) => (part instanceof Uint8Array ? digestOf(part) : part));
+    const rank = Date.now().toString(36).padStart(TIME_END, "0") + digestOf(toUTF8(text));
     return (former ?? rank).slice(0, DIGEST_END) + toHex(randomBytes(4));
 }
 
@@ -61,7 +105,7 @@ export function areSameDefault(first, second) {
 
 /** @type {(kind: string, stamp: string, key: string) => string} */
 export function recordKey(kind, stamp, key) {
-    return `${kind === "claim" ? DELETED : MARK}/~${kind}${stamp}/${key}`;
+    return `${kind === "guess" || kind === "edit" ? MARK : DELETED}/~${kind}${stamp}/${key}`;
 }
 
 /**
@@ -98,7 +142,7 @@ export function isMark(bytes) {
 }
 
 /**
- * Returns each guess with its edit, oldest first.
+ * Returns each guess with its edit, oldest first. Of one that was copied, only the changes since then count.
  * @param {Entry[]} entries
  */
 export function lineagesOf(entries) {
@@ -113,6 +157,12 @@ export function lineagesOf(entries) {
         // An empty object has no content to give up, so it needs no record of its edits.
         lineage.isEdited ||= kind === "edit" || stored.startsWith(DELETED);
         lineages.set(stamp, lineage);
+    }
+    for (const base of entries) {
+        const lineage = base.kind === "base" && lineages.get(base.stamp);
+        if (!lineage) continue;
+        lineage.guess ??= base;
+        if (areEqual(base.bytes, (lineage.edit ?? lineage.guess).bytes)) lineages.delete(base.stamp);
     }
     return [...lineages.values()].sort((first, second) => (first.stamp < second.stamp ? -1 : 1));
 }
@@ -132,8 +182,9 @@ export function leadersOf(lineages) {
  * @param {Entry} top
  * @param {Lineage[]} lineages
  * @param {Lineage[]} leaders
+ * @param {boolean} isDefault Whether `top` is the copy of a default, which gives way to the first edit.
  */
-export function combine(top, lineages, leaders) {
+export function combine(top, lineages, leaders, isDefault) {
     const valueOf = (/** @type {Entry | undefined} */ entry) => entry && decodeValue(entry.bytes);
     let { bytes } = top;
     for (const lineage of lineages) {
@@ -144,7 +195,12 @@ export function combine(top, lineages, leaders) {
         entry.fate = isMark(bytes) ? "lost" : "shown";
         if (entry.fate === "lost") continue;
         const others = lineages.filter((other) => other.edit && other !== lineage).map(({ guess }) => valueOf(guess));
-        bytes = encodeValue(merge(base, edited, decodeValue(bytes), () => (entry.fate = "lost"), others));
+        const target = decodeValue(bytes);
+        let isLost = false;
+        bytes = encodeValue(merge(base, edited, target, () => (isLost = true), others));
+        if (isLost && isDefault) bytes = encodeValue(merge(base, target, edited, () => {}, others));
+        else if (isLost) entry.fate = "lost";
+        isDefault = false;
     }
     return bytes;
 }

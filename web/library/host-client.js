@@ -207,12 +207,17 @@ export class HostClient {
         await Promise.allSettled(this.#writes);
     }
 
-    /** Stops once peers have confirmed what was sent, and fails if one has not. */
-    async leave() {
+    /**
+     * Stops once peers have confirmed what was sent, and fails if one has not.
+     * @param {() => Promise<void>} [finish] Runs in between.
+     */
+    async leave(finish) {
         this.#beginLeaving();
         await Promise.allSettled([...this.#writes, ...this.#remoteWrites]);
         if (this.#ending) return;
-        await this.call("flush", {}).finally(() => this.stop());
+        await this.call("flush", {})
+            .then(finish)
+            .finally(() => this.stop());
     }
 
     #beginLeaving() {

@@ -1,4 +1,5 @@
 import { mergeContext } from "./conflicts.js";
+import { Copies } from "./copies.js";
 import { checkArgument } from "./errors.js";
 import {
     DELETED,
@@ -10,9 +11,9 @@ import {
     presentedValue,
     storedKey,
 } from "./generations.js";
-import { Guess, newStamp, parseKey } from "./guesses.js";
+import { Guess, newStamp, parseKey, rankOf } from "./guesses.js";
 import { losingValues } from "./losses.js";
-import { Recent } from "./recent.js";
+import { Reads } from "./recent.js";
 import { Resolver } from "./resolver.js";
 import { storedWrites } from "./stored-writes.js";
 import { areEqual, checkName, decodeValue, encodeValue, isPlainObject } from "./values.js";
@@ -32,7 +33,12 @@ import { changeTogether, Watchable } from "./watchable.js";
  * @typedef {object} Backing
  * @property {import("./host-client.js").HostClient} host
  * @property {string} [channelName]
+ * @property {string} scope See `Copier`.
  * @property {string[]} names
+ * @property {number} keyLimit In bytes.
+ * @property {number} valueLimit Likewise.
+ * @property {(key: string) => Promise<Uint8Array[]>} rivalsOf The values that the present one has replaced unseen.
+ * @property {() => void} [noteNativeSync]
  * @property {boolean} isCausal Whether a write replaces only what its node has seen.
  * @property {(key: string, bytes: Uint8Array) => Promise<boolean>} hasLost Whether the peer that has replaced these
  *     bytes had not seen them.
@@ -78,9 +84,9 @@ export class KeyValue extends Watchable {
     #resolver = new Resolver();
     /**
      * The keys that the program has just read, and whether they had a value.
-     * @type {Recent<string, boolean>}
+     * @type {Reads<string, boolean>}
      */
-    #reads = new Recent();
+    #reads = new Reads();
     /**
      * The keys whose confirmed value is a peer's, and is hidden by a write that is on its way.
      * @type {Set<string>}
@@ -89,6 +95,7 @@ export class KeyValue extends Watchable {
     /** @type {Promise<void> | undefined} */
     #lastWrite;
     #backing;
+    #copies;
     #getStored = (/** @type {string} */ key) => this.#shown.get(key)?.value;
     #write;
 
@@ -101,6 +108,9 @@ export class KeyValue extends Watchable {
         super({}, host);
         this.#backing = backing;
         this.#write = write;
+        /** @param {import("./guesses.js").Entry} entry */
+        const lose = (entry) => queueMicrotask(() => this.#emitLosses([{ entry, depth: Infinity }]));
+        this.#copies = backing && new Copies(this.#resolver, backing, (writes) => this.#applyNow(writes), lose);
     }
 
     /** @returns {Readonly<Record<string, Item>>} */
@@ -115,7 +125,7 @@ export class KeyValue extends Watchable {
      */
     get(key) {
         const value = this.#get(key);
-        this.#reads.note(key, value !== undefined);
+        this.#reads.current.note(key, value !== undefined);
         return value;
     }
 
@@ -189,7 +199,7 @@ export class KeyValue extends Watchable {
     async setFrom(key, value, initial) {
         checkName(key, "a key");
         this.get(key);
-        await this.#apply([[key, encodeValue(value)]], initial ?? null);
+        await this.#apply([[key, encodeValue(value)]], isStorable(initial) ? initial : null);
     }
 
     /**
@@ -247,6 +257,7 @@ export class KeyValue extends Watchable {
             else this.#confirmed.delete(key);
         }
         this.#reportLosses(this.#show(keys, isChanged));
+        this.#copies?.review();
     }
 
     get #context() {
@@ -263,8 +274,13 @@ export class KeyValue extends Watchable {
         const [isOwn, wasUnseen] = [pending.some(([, own]) => equals(own)), this.#unseen.delete(key)];
         if (pending.length > 0 && !isOwn) this.#unseen.add(key);
         if (!old || !["value", "edit"].includes(entry.kind)) return;
-        if (isOwn ? wasUnseen : await this.#backing?.hasLost(key, old))
-            this.#emitLosses([{ entry: { ...entry, bytes: old }, depth: Infinity }]);
+        const slot = () => this.#resolver.slots.get(key) ?? { entries: [], plain: undefined };
+        const rank = rankOf(slot().entries, old);
+        if (!(isOwn ? wasUnseen : await this.#backing?.hasLost(key, old))) return;
+        // A value that a copy has replaced is restored.
+        const { entries, plain } = slot();
+        if (plain && (areEqual(plain.bytes, old) || (!isOwn && rankOf(entries, plain.bytes) < rank))) return;
+        this.#emitLosses([{ entry: { ...entry, bytes: old, kind: rank > 0 ? entry.kind : "guess" }, depth: Infinity }]);
     }
 
     /** @param {import("./resolver.js").Loss[]} losses */
@@ -321,8 +337,8 @@ export class KeyValue extends Watchable {
      * @param {Value} [initial] The default that the values were made of.
      */
     #apply(assignments, initial) {
-        const reads = assignments.map(([key]) => this.#reads.get(key));
-        for (const [key] of assignments) this.#reads.delete(key);
+        const reads = assignments.map(([key]) => this.#reads.current.get(key));
+        for (const [key] of assignments) this.#reads.current.delete(key);
         const isGuess = reads.includes(false);
         /** @type {(assignment: Assignment, index: number) => Write[]} */
         const writesFor = ([key, bytes], index) => {
@@ -379,9 +395,8 @@ export class KeyValue extends Watchable {
 
     /** @param {Write[]} writes */
     async #applyNow(writes) {
-        const { isCausal = false, channelName } = this.#backing ?? {};
-        const isPlain = this.#context?.native.has(channelName) ?? false;
-        const assignments = storedWrites(this.#resolver, writes, isCausal, isPlain);
+        const isPlain = this.#context?.native.has(this.#backing?.scope ?? "") ?? false;
+        const assignments = storedWrites(this.#resolver, writes, this.#backing ?? {}, isPlain);
         for (const [key] of assignments) {
             const entry = this.#resolver.entries.get(key);
             if (entry) entry.isOverwrittenHere = true;
@@ -391,6 +406,7 @@ export class KeyValue extends Watchable {
             .flatMap(([key]) => this.#resolver.slots.get(key)?.entries ?? [])
             .filter(({ kind, fate, wasShown }) => kind === "edit" && fate === "lost" && !wasShown)
             .map((entry) => ({ entry, depth: Infinity }));
+        for (const { entry } of ending) entry.wasShown = true;
         if (ending.length > 0) queueMicrotask(() => this.#emitLosses(ending));
         // A write that changes nothing relies on the earlier ones.
         if (assignments.length === 0) return this.#pending.size > 0 ? this.#lastWrite : undefined;
@@ -467,6 +483,15 @@ export class KeyValue extends Watchable {
         if (this.#isUnreported) return;
         this.#reportCost += this.#shown.size + 1;
         this.publish(this.value);
+    }
+}
+
+/** @param {Value} value */
+function isStorable(value) {
+    try {
+        return Boolean(encodeValue(value));
+    } catch {
+        return false;
     }
 }
 

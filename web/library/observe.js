@@ -2,7 +2,7 @@ import { checkArgument } from "./errors.js";
 import { Guess } from "./guesses.js";
 import { field } from "./merge.js";
 import { isContainer, Mirror, visit } from "./mirror.js";
-import { Recent } from "./recent.js";
+import { Reads } from "./recent.js";
 import { assignments, read } from "./tree.js";
 import { UnobservedValues } from "./unobserved.js";
 import { define, encodeValue, isPlainObject } from "./values.js";
@@ -39,10 +39,11 @@ export async function observe(map) {
     let missed;
     /**
      * For each object: the fields that the program has just looked for in vain, and how it has read all of them.
-     * @type {Recent<object, { absent: Set<string>, source?: import("./tree.js").Manner["source"] }>}
+     * @type {Reads<object, { absent: Set<string>, source?: import("./tree.js").Manner["source"] }>}
      */
-    let reads = new Recent();
-    const readsOf = (/** @type {object} */ target) => reads.get(target) ?? reads.note(target, { absent: new Set() });
+    const reads = new Reads();
+    const readsOf = (/** @type {object} */ target) =>
+        reads.current.get(target) ?? reads.current.note(target, { absent: new Set() });
 
     /** @type {(target: any, name: string | symbol) => any} */
     function lookUp(target, name) {
@@ -62,7 +63,7 @@ export async function observe(map) {
         const keepsObject = Object.entries(former).some(
             ([key, inner]) => isContainer(inner) && inner === field(value, key),
         );
-        return { source: keepsObject ? "copied" : reads.get(former)?.source };
+        return { source: keepsObject ? "copied" : reads.current.get(former)?.source };
     }
 
     /** @type {(value: object, target: any, name: string | symbol) => void} */
@@ -113,8 +114,6 @@ export async function observe(map) {
             Object.assign(values, assignments(map, prefix, mirror.storedValue(prefix).value, manner));
         // What cannot be stored throws at the assignment.
         for (const leaf of Object.values(values)) if (leaf !== undefined && !(leaf instanceof Guess)) encodeValue(leaf);
-        const earlierReads = reads;
-        reads = new Recent();
         // Watchers run afterwards, so only this write changes the map, and the rest of the mirror stays current.
         changeTogether(() => {
             const before = changeCount;
@@ -124,8 +123,6 @@ export async function observe(map) {
             for (const prefix of prefixes) mirror.updateAt(prefix, read(map, prefix));
             mirroredCount = changeCount;
         });
-        // What they have read says nothing about the program's next assignment.
-        reads = earlierReads;
         return result;
     }
 

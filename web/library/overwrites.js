@@ -3,7 +3,7 @@
 import { mergeContext } from "./conflicts.js";
 import { DELETED } from "./generations.js";
 import { randomBytes } from "./keys.js";
-import { digestOf, fromUTF8, toHex, toUTF8 } from "./values.js";
+import { areEqual, digestOf, fromUTF8, toHex, toUTF8 } from "./values.js";
 
 /** @typedef {import("./key-value.js").Assignment} Assignment */
 
@@ -15,6 +15,10 @@ const ARRIVAL_TIME = 2000;
 
 export class Overwrites {
     isCausal = false;
+    scope = "";
+    /** The core's limits. */
+    keyLimit = 512;
+    valueLimit = 24 * 1024;
     /** @type {string[]} */
     names = [];
     /** @type {Map<string, string>} */
@@ -24,19 +28,48 @@ export class Overwrites {
      * @type {Map<string, string>}
      */
     #own = new Map();
+    /**
+     * By key: this node's last write, the time by which a native node has it, and how often it has been replaced.
+     * @type {Map<string, { bytes: Uint8Array, tag: string, arrival: number, age: number }>}
+     */
+    #written = new Map();
 
     /** @param {import("./host-client.js").HostClient} host */
     constructor(host) {
         this.host = host;
+        /** @type {Map<string, Uint8Array>} */
+        const stored = new Map();
+        const stopLoading = host.handle("state", ({ key, value }) => stored.set(fromUTF8(key), value));
         host.handle("state", ({ key, value }) => {
             const name = fromUTF8(key);
             if (name.startsWith(TAG) || name.startsWith(SEEN)) this.#notes.set(name, value ? fromUTF8(value) : "");
+            const write = this.#written.get(name);
+            if (!write) return;
+            if (value && areEqual(value, write.bytes)) write.age = 0;
+            else if (++write.age > 1 || (!write.tag && performance.now() > write.arrival)) this.#written.delete(name);
         });
         host.handle("ready", () => {
             const writer = this.#writer;
             for (const [key, tag] of this.#notes)
                 if (key.startsWith(TAG) && tag.startsWith(writer)) this.#own.set(key.slice(TAG.length), tag);
+            for (const [key, bytes] of stored) {
+                const tag = this.#own.get(key);
+                if (tag) this.#written.set(key, { bytes, tag, arrival: Infinity, age: 0 });
+            }
+            stopLoading();
+            stored.clear();
         });
+    }
+
+    /** @param {string} key */
+    async rivalsOf(key) {
+        const write = this.#written.get(key);
+        return write?.age === 1 && this.#notes.get(seenKey(write.tag, key)) !== write.tag ? [write.bytes] : [];
+    }
+
+    noteNativeSync() {
+        const arrival = performance.now() + ARRIVAL_TIME;
+        for (const write of this.#written.values()) write.arrival = Math.min(write.arrival, arrival);
     }
 
     get #writer() {
@@ -57,6 +90,9 @@ export class Overwrites {
         if (tag || former) notes.push([TAG + key, tag ? toUTF8(tag) : null]);
         if (tag) this.#own.set(key, tag);
         else this.#own.delete(key);
+        const arrival = mergeContext(this.host).native.has(this.scope) ? performance.now() + ARRIVAL_TIME : Infinity;
+        if (bytes) this.#written.set(key, { bytes, tag, arrival, age: -Infinity });
+        else this.#written.delete(key);
         return notes;
     }
 

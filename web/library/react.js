@@ -75,7 +75,8 @@ export function useValue(source) {
  */
 export function useSharedState(room, key, initial) {
     const fallback = useRef(initial).current;
-    const read = () => (room?.state.has(key) ? room.state.get(key) : fallback);
+    // With `get`, rendering would make a default of the page's next `room.state.set`.
+    const read = () => (room && Object.hasOwn(room.state.value, key) ? room.state.value[key] : fallback);
     const set = useCallback(
         async (/** @type {Value} */ next) => {
             if (!room) throw new MeshError("closed", "the room has not been joined yet");

@@ -3,10 +3,20 @@
 // A guessed object stands for whichever object its key turns out to have. Each field that is written into it has a
 // claim, by which it moves into that object's generation. Whoever replaces an object removes the guesses that it has
 // seen, which ends their claims.
-import { generationOf, ID, isGeneration, MARK, stepsOf } from "./generations.js";
-import { areSameDefault, combine, isFlag, isMark, leadersOf, lineagesOf, parseKey } from "./guesses.js";
+import { generationOf, ID, isGeneration, objectValue, stepsOf } from "./generations.js";
+import {
+    areSameDefault,
+    combine,
+    isFlag,
+    isMark,
+    leadersOf,
+    lineagesOf,
+    parseKey,
+    rankOf,
+    WRITTEN,
+} from "./guesses.js";
 import { isSame } from "./merge.js";
-import { areEqual, decodeValue, encodeValue, isPlainObject } from "./values.js";
+import { areEqual, decodeValue, isPlainObject } from "./values.js";
 
 /** @typedef {import("./guesses.js").Entry} Entry */
 /** @typedef {import("./guesses.js").Lineage} Lineage */
@@ -15,6 +25,7 @@ import { areEqual, decodeValue, encodeValue, isPlainObject } from "./values.js";
  * All that is known of one key.
  * @typedef {object} Slot
  * @property {Entry[]} entries
+ * @property {Uint8Array} [bytes] What they amount to.
  * @property {Entry} [plain] The value that is no guess.
  * @property {Lineage[]} values The guesses of a value that count.
  * @property {Lineage[]} leaders Those of `values`, or else of the guessed objects, whose default counts.
@@ -55,6 +66,21 @@ export class Resolver {
     /** @type {Map<string, Slot>} */
     slots = new Map();
     hasGuesses = false;
+    /**
+     * The slots that have a value with guesses.
+     * @type {Map<string, Slot>}
+     */
+    uncopied = new Map();
+    /**
+     * The keys whose plain value is a copy.
+     * @type {Set<string>}
+     */
+    copies = new Set();
+    /**
+     * Those that have changed since their reader has cleared this.
+     * @type {Set<string>}
+     */
+    newCopies = new Set();
     #root = newPlace("");
     /** @type {Set<Place>} */
     #changed = new Set();
@@ -73,7 +99,7 @@ export class Resolver {
             if (entry) entries.set(stored, entry);
             else entries.delete(stored);
         }
-        this.hasGuesses ||= parsed.stamp !== "";
+        this.hasGuesses ||= parsed.stamp !== "" && parsed.kind !== "copy";
         this.#changed.add(place);
     }
 
@@ -161,12 +187,16 @@ export class Resolver {
             if (entry.kind === "deletion") place.results.set(entry.stored, entry.bytes);
             if (!groups.get(key)?.entries.push(entry)) groups.set(key, { entries: [entry], parent, end });
         }
-        for (const key of place.keys) this.slots.delete(key);
+        for (const key of place.keys) for (const index of [this.slots, this.uncopied, this.copies]) index.delete(key);
         place.keys = [...groups.keys()];
         for (const [key, { entries, parent, end }] of groups) {
             const shown = entries.filter(({ fate }) => fate === "shown");
             for (const entry of shown) entry.wasShown = true;
-            this.slots.set(key, resolveSlot(key, entries, parent, place.results));
+            const slot = resolveSlot(key, entries, parent, place.results);
+            this.slots.set(key, slot);
+            if (end === Infinity && slot.values.length > 0) this.uncopied.set(key, slot);
+            if (slot.plain && rankOf(entries, slot.plain.bytes) < WRITTEN)
+                for (const index of [this.copies, this.newCopies]) index.add(key);
             if (end < Infinity) for (const entry of entries) entry.fate &&= "lost";
             for (const entry of shown) if (entry.fate === "lost") losses.push({ entry, depth: end });
         }
@@ -197,6 +227,8 @@ function resolveSlot(key, entries, parent, results) {
     const rivals = [...leaders, ...(parent?.rivals ?? [])];
     for (const entry of entries) {
         const { kind, stamp, bytes } = entry;
+        // An edit that was left out of a copy has lost for good.
+        if (kind === "edit" && entry.fate === "lost" && !all.some((lineage) => lineage.stamp === stamp)) continue;
         const isOtherDefault =
             kind === "guess" &&
             !rivals.some((rival) => areSameDefault(rival.stamp, stamp)) &&
@@ -207,7 +239,8 @@ function resolveSlot(key, entries, parent, results) {
 
     const [repeated, next] = [id, deletion].map((entry) => entry && decodeValue(entry.bytes));
     const first = [repeated, next].find(isGeneration);
-    const bytes = guessed ? encodeValue(first ? { [MARK]: first } : {}) : top && combine(top, values, leaders);
+    const isDefault = plain !== undefined && rankOf(entries, plain.bytes) === 0;
+    const bytes = guessed ? objectValue(first) : top && combine(top, values, leaders, isDefault);
     if (bytes) results.set(key, bytes);
     if (id) results.set(`${key}/${ID}`, id.bytes);
     const own = bytes && (id || deletion || isMark(bytes)) ? decodeValue(bytes) : undefined;
@@ -215,5 +248,5 @@ function resolveSlot(key, entries, parent, results) {
     if (top && id && !isPlainObject(own)) top.fate = "lost";
     const generation = generationOf(own, repeated) || (deletion && !isPlainObject(own) ? undefined : "");
     const [stamps, isRevived] = [objects.map(({ stamp }) => stamp), Boolean(isOpened && deletion)];
-    return { entries, plain, values, leaders, rivals, objects: stamps, guessed, generation, isRevived };
+    return { entries, bytes, plain, values, leaders, rivals, objects: stamps, guessed, generation, isRevived };
 }

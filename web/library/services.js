@@ -9,8 +9,6 @@ import { beginWatch, checkWatcher } from "./watches.js";
 /** @typedef {import("./host-client.js").HostClient} HostClient */
 /** @typedef {import("./values.js").Value} Value */
 
-/** The core's limits of shared state, in bytes. */
-const [KEY_LIMIT, VALUE_LIMIT] = [512, 24 * 1024];
 const DHT_VALUE_LIMIT = 256 * 1024;
 
 /** The room's values by key, which gossip spreads to every node. */
@@ -18,15 +16,16 @@ export class SharedState extends KeyValue {
     /** @param {HostClient} host */
     constructor(host) {
         const overwrites = new Overwrites(host);
+        const { keyLimit, valueLimit } = overwrites;
         /** @param {import("./key-value.js").Assignment[]} assignments */
         const write = (assignments) => {
             // The core writes each key by itself, and so would refuse a new value after it has deleted the old ones.
             for (const [key, value] of assignments) {
-                if (toUTF8(key).length > KEY_LIMIT || (value?.length ?? 0) > VALUE_LIMIT)
+                if (toUTF8(key).length > keyLimit || (value?.length ?? 0) > valueLimit)
                     throw new MeshError("too-large", "in shared state, a key has at most 512 bytes and a value 24 KiB");
             }
             const notes = assignments.flatMap((assignment) => overwrites.notesFor(assignment));
-            const all = [...notes.filter(([key]) => toUTF8(key).length <= KEY_LIMIT), ...assignments];
+            const all = [...notes.filter(([key]) => toUTF8(key).length <= keyLimit), ...assignments];
             return host.track(Promise.all(all.map(([key, value]) => host.call("state.set", { key, value }))));
         };
         super(write, undefined, overwrites);

@@ -1,9 +1,13 @@
 import { Counter, Log, Register, SharedSet } from "./crdts.js";
+import { NOTES } from "./deletions.js";
+import { DELETED } from "./generations.js";
+import { isNote } from "./guesses.js";
 import { KeyValue } from "./key-value.js";
 import { List, SharedText } from "./sequences.js";
 import { fromUTF8 } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
+/** @typedef {[Uint8Array, Uint8Array | null][]} Entries */
 
 /**
  * A map in a channel. Each key has a value, and can also hold a CRDT of every type; `delete` clears all but logs.
@@ -14,19 +18,16 @@ export class SharedMap extends KeyValue {
     #address;
     /** @type {Set<string>} */
     #keysWithoutValue = new Set();
+    /** @type {Entries | undefined} */
+    #entries;
+    /** @type {Entries} */
+    #notes = [];
+    #hasNewNotes = false;
+    #notesKey;
 
     /** @param {import("./address.js").Address} address */
     constructor(address) {
-        super(
-            (assignments) =>
-                address.edit(
-                    assignments.map(([key, bytes]) =>
-                        bytes ? [[key], "write", bytes] : [[], "clear", key, this.#keysWithoutValue.has(key)],
-                    ),
-                ),
-            address.host,
-            address,
-        );
+        super((assignments) => this.#store(assignments), address.host, address);
         address.deletions.add(address, ([[before, keys] = [this.value, []]]) => {
             const [former, present] = [Object.entries(before), new Set(this.keys())];
             const kept = former.filter(([key, value]) => this.value[key] === value);
@@ -38,21 +39,42 @@ export class SharedMap extends KeyValue {
         });
         address.watchDeletion((deletion) => this.clearDuring(deletion));
         this.#address = address;
-        address.watch(
-            "map",
-            (/** @type {[Uint8Array, Uint8Array | null][]} */ entries) => {
-                const before = [...this.#keysWithoutValue];
-                if (address.names.length > 1) address.deletions.note(address, [this.value, before]);
-                this.#keysWithoutValue = new Set(entries.filter(([, bytes]) => !bytes).map(([key]) => fromUTF8(key)));
-                this.confirm(
-                    entries.map(([key, bytes]) => [fromUTF8(key), bytes]),
-                    true,
-                    JSON.stringify([...this.#keysWithoutValue]) !== JSON.stringify(before),
-                );
-                this.markLoaded();
-            },
-            (error) => this.markFailed(error),
+        this.#notesKey = NOTES + JSON.stringify(address.names);
+        const fail = (/** @type {Error} */ error) => this.markFailed(error);
+        // The core reports in the order of the watches, so the entries of the same edit follow in this task.
+        const receiveNotes = (/** @type {Entries} */ notes) => {
+            this.#hasNewNotes ||= notes.length + this.#notes.length > 0;
+            this.#notes = notes;
+            queueMicrotask(() => this.#hasNewNotes && this.#entries && this.#receive(this.#entries));
+        };
+        address.watch("map", receiveNotes, fail, { stream: DELETED, path: [this.#notesKey] });
+        address.watch("map", (entries) => this.#receive(entries), fail);
+    }
+
+    /** @param {import("./key-value.js").Assignment[]} assignments */
+    #store(assignments) {
+        /** @type {(assignment: import("./key-value.js").Assignment) => [string[], string, ...unknown[]]} */
+        const toEdit = ([key, bytes]) =>
+            bytes ? [[key], "write", bytes] : [[], "clear", key, this.#keysWithoutValue.has(key)];
+        const notes = assignments.filter(([key]) => isNote(key)).map(toEdit);
+        return this.#address.edit(
+            assignments.filter(([key]) => !isNote(key)).map(toEdit),
+            notes.map(([keys, ...edit]) => [DELETED, [this.#notesKey, ...keys], ...edit]),
         );
+    }
+
+    /** @param {Entries} entries */
+    #receive(entries) {
+        const [address, before] = [this.#address, [...this.#keysWithoutValue]];
+        [this.#entries, this.#hasNewNotes] = [entries, false];
+        if (address.names.length > 1) address.deletions.note(address, [this.value, before]);
+        this.#keysWithoutValue = new Set(entries.filter(([, bytes]) => !bytes).map(([key]) => fromUTF8(key)));
+        this.confirm(
+            [...this.#notes, ...entries].map(([key, bytes]) => [fromUTF8(key), bytes]),
+            true,
+            JSON.stringify([...this.#keysWithoutValue]) !== JSON.stringify(before),
+        );
+        this.markLoaded();
     }
 
     /**

@@ -1,19 +1,29 @@
 // Turns the writes to a map's keys into writes to the stored keys and records that `Resolver` reads.
-import { stepsOf } from "./generations.js";
-import { emptyObjectKey, FLAG, Guess, isMark, newStamp, parseKey, recordKey } from "./guesses.js";
-import { areEqual } from "./values.js";
+import { DELETED, objectValue, stepsOf } from "./generations.js";
+import {
+    Copy,
+    emptyObjectKey,
+    FLAG,
+    Guess,
+    hasRoomForRecords,
+    isMark,
+    newStamp,
+    parseKey,
+    recordKey,
+} from "./guesses.js";
+import { areEqual, fromUTF8 } from "./values.js";
 
 /** @typedef {import("./resolver.js").Slot} Slot */
-/** @typedef {[key: string, value: Uint8Array | Guess | null]} Write */
+/** @typedef {[key: string, value: Uint8Array | Guess | Copy | null]} Write */
 
 /**
  * @param {import("./resolver.js").Resolver} resolver
  * @param {Write[]} writes An object precedes its fields, if it is guessed.
- * @param {boolean} isCausal Whether the deletion of a key spares the values that this node has not seen.
+ * @param {Partial<import("./key-value.js").Backing>} backing
  * @param {boolean} isPlain Whether to store values under their own keys, where native nodes read them.
  * @returns {import("./key-value.js").Assignment[]}
  */
-export function storedWrites(resolver, writes, isCausal, isPlain) {
+export function storedWrites(resolver, writes, { isCausal, keyLimit = Infinity, valueLimit = Infinity }, isPlain) {
     /** @type {Map<string, Uint8Array | null>} */
     const result = new Map();
     const written = new Set(writes.map(([key]) => key));
@@ -41,7 +51,8 @@ export function storedWrites(resolver, writes, isCausal, isPlain) {
             const stamp = stamps.get(parent) ?? slot?.guessed;
             if (!stamp || (value instanceof Guess && value.stamp === stamp)) continue;
             if (slot && !slot.leaders[0].isEdited) flag(recordKey("edit", stamp, slot.leaders[0].key));
-            if (value || !written.has(step.key)) flag(recordKey("claim", stamp, step.key));
+            if ((value || !written.has(step.key)) && hasRoomForRecords(step.key, keyLimit))
+                flag(recordKey("claim", stamp, step.key));
         }
     }
 
@@ -55,22 +66,58 @@ export function storedWrites(resolver, writes, isCausal, isPlain) {
 
     /** @type {(key: string, slot: Slot | undefined, guess: Guess) => void} */
     function create(key, slot, { bytes, stamp: given, edited }) {
-        if (isPlain && bytes !== FLAG) return overwrite(key, slot, edited ?? bytes);
+        if (!hasRoomForRecords(key, keyLimit)) return overwrite(key, slot, edited ?? plainValue(key, bytes), true);
+        if (isPlain && bytes !== FLAG) return copy(key, slot, new Copy(edited ?? bytes, edited ? 1 : 0));
         const stamp = given ?? newStamp({}, slot?.guessed);
         remove(key, slot, ["guess", "edit"]);
         stamps.set(key, stamp);
         const isFirstGeneration = !slot || (slot.generation === "" && !slot.guessed);
-        result.set(given ? recordKey("guess", stamp, key) : emptyObjectKey(stamp, key, isFirstGeneration), bytes);
+        if (!edited || bytes.length <= valueLimit)
+            result.set(given ? recordKey("guess", stamp, key) : emptyObjectKey(stamp, key, isFirstGeneration), bytes);
         if (edited) result.set(recordKey("edit", stamp, key), edited);
     }
 
-    /** @type {(key: string, slot: Slot | undefined, bytes: Uint8Array) => void} */
-    function overwrite(key, slot, bytes) {
-        const isAnew = !slot || isPlain || isMark(bytes) || slot.objects.length > 0;
-        const leader = isAnew ? undefined : slot.leaders[0];
+    /** @type {(key: string, guessed: Uint8Array) => Uint8Array} */
+    function plainValue(key, guessed) {
+        if (guessed !== FLAG) return guessed;
+        const deletion = `${DELETED}/${key}`;
+        const next = writes.find(([stored]) => stored === deletion)?.[1] ?? resolver.entries.get(deletion)?.bytes;
+        return objectValue(next instanceof Uint8Array ? fromUTF8(next) : undefined);
+    }
+
+    /** @type {(key: string, slot: Slot | undefined, value: Copy) => void} */
+    function copy(key, slot, { bytes, stamp, note, hasGuesses }) {
+        const stored = slot?.plain?.key ?? key;
+        if (!slot?.plain || !areEqual(slot.plain.bytes, bytes)) {
+            remove(key, slot, ["copy"]);
+            if (hasRoomForRecords(stored, keyLimit)) result.set(recordKey("copy", stamp, stored), note);
+            result.set(stored, bytes);
+        }
+        if (slot && hasGuesses) retire(slot);
+    }
+
+    /**
+     * Ends the guesses that the plain value includes, and keeps what is needed to merge a concurrent edit of them.
+     * @param {Slot} slot
+     */
+    function retire({ values }) {
+        for (const { stamp, key, guess, edit } of values) {
+            // In a channel, a first edit brings its guess back. In shared state, a later removal would win over it.
+            const base = edit ?? (isCausal ? undefined : guess);
+            if (base) result.set(recordKey("base", stamp, key), base.bytes);
+            if (guess?.kind === "guess") result.set(guess.stored, null);
+            if (edit && isCausal) result.set(edit.stored, null);
+        }
+    }
+
+    /** @type {(key: string, slot: Slot | undefined, bytes: Uint8Array, replaces?: boolean) => void} */
+    function overwrite(key, slot, bytes, replaces = false) {
+        const isAnew = !slot || replaces || isMark(bytes) || slot.objects.length > 0;
+        const leader = isAnew || isPlain ? undefined : slot.leaders[0];
         const stored = leader ? recordKey("edit", leader.stamp, leader.key) : (!isAnew && slot.plain?.key) || key;
-        remove(key, slot, isAnew ? ["value", "guess", "edit"] : ["value"]);
+        remove(key, slot, isAnew ? ["value", "copy", "guess", "edit"] : ["value", "copy"]);
         result.set(stored, bytes);
+        if (isPlain && !isAnew) return retire(slot);
         for (const lineage of isAnew ? [] : slot.values) {
             const { guess, edit } = lineage;
             const base = recordKey("guess", lineage.stamp, lineage.key);
@@ -84,14 +131,17 @@ export function storedWrites(resolver, writes, isCausal, isPlain) {
     for (const [stored, value] of writes) {
         const { key, kind } = parseKey(stored);
         const slot = resolver.slots.get(key);
-        if (kind === "value") claim(key, value);
-        if (value instanceof Guess) create(key, slot, value);
+        if (kind === "value" && !(value instanceof Copy)) claim(key, value);
+        if (value instanceof Copy) copy(key, slot, value);
+        else if (value instanceof Guess) create(key, slot, value);
         else if (kind !== "value") {
             if (kind === "id") remove(key, slot, ["id"]);
             result.set(stored, value);
         } else if (value) overwrite(key, slot, value);
         else {
-            remove(key, slot, ["value", "guess", "edit", "claim"]);
+            remove(key, slot, ["value", "guess", "edit", "claim", "copy"]);
+            // Peers get these last, or the edits would count again meanwhile.
+            remove(key, slot, ["base"]);
             if (isCausal || !slot?.leaders.length || slot.plain) result.set(key, null);
         }
     }

@@ -1,4 +1,5 @@
 import { callOut, checkArgument } from "./errors.js";
+import { readApart } from "./recent.js";
 
 /** @type {(() => void)[] | undefined} */
 let postponedReports;
@@ -77,7 +78,7 @@ export class Watchable {
         const start = () => {
             if (!this.#newWatchers.delete(start)) return;
             this.#watchers.add(entry);
-            callOut(() => watcher(this.value));
+            readApart(() => callOut(() => watcher(this.value)));
         };
         this.#newWatchers.add(start);
         if (this.#isLoaded) queueMicrotask(start);
@@ -149,7 +150,8 @@ export class Watchable {
 
     #report() {
         for (const { value, detail, watchers } of this.#unreported) {
-            for (const watcher of watchers) if (this.#watchers.has(watcher)) callOut(() => watcher(value, detail));
+            for (const watcher of watchers)
+                if (this.#watchers.has(watcher)) readApart(() => callOut(() => watcher(value, detail)));
         }
         this.#unreported = [];
     }

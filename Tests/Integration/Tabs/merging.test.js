@@ -1,15 +1,12 @@
 // The rules for merging, in Node.js. The generator of Tests/Integration/Rooms/idioms.js covers their combinations.
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { promisify } from "node:util";
+import { setTimeout as sleep } from "node:timers/promises";
 import { applySplices } from "../../../web/library/operations.js";
 import { textDifference } from "../../../web/library/text-diff.js";
 import { isWellFormed } from "../../../web/library/values.js";
 import { dropLinks, RTCPeerConnection } from "../Rooms/stand-ins.js";
-import { program } from "./support/fixture.js";
-import { Child, temporaryFolder } from "./support/process.js";
 import { seededRandom } from "./support/random.js";
 import { installLibrary } from "./support/site.js";
 import { until } from "./support/wait.js";
@@ -34,7 +31,7 @@ async function devices(t) {
         dropLinks();
         await until(() => rooms.every(({ status }) => status.links === 0), "the link ends");
     }
-    return { ...library, docs: rooms.map((room) => room.channel("doc")), conflicts, meet };
+    return { ...library, rooms, docs: rooms.map((room) => room.channel("doc")), conflicts, meet };
 }
 
 export const tests = {
@@ -131,20 +128,50 @@ export const tests = {
         const expected = { isReady: true, n: 5, tags: ["c", "b"], todos: {} };
         assert.deepEqual([copy(hers), copy(his), conflicts], [expected, expected, []]);
     },
-};
 
-export const longTests = {
-    async "a native node reads what a synced tab makes of a default"(t) {
-        const [{ link }, cwd] = [await t.hub(), temporaryFolder()];
-        const mesh = async (...args) => (await promisify(execFile)(program("mesh"), args, { cwd })).stdout.trim();
-        const tab = await t.tab("chromium", link);
-        const count = () => window.room.state.set("n", (window.room.state.get("n") ?? 0) + 1);
-        await tab.run(count);
-        await mesh("init", "a");
-        const node = new Child(program("mesh"), ["node", "run", "a", "--room", link], { cwd });
-        t.defer(() => node.kill());
-        await tab.run(() => window.room.sync({ peers: 1 }).then(() => window.room.sync()));
-        await tab.run(count);
-        await until(async () => (await mesh("get", "a", "n").catch(String)) === "2", "the node has the value");
+    async "defaults have the size limits of other values"(t) {
+        const { rooms, meet, observe } = await devices(t);
+        const [{ state }, key, large] = [rooms[0], "k".repeat(509), "v".repeat(24 * 1024)];
+        const object = await observe(state);
+        if (!state.has(`${key}123`)) await state.set(`${key}123`, large);
+        object[key] ??= {};
+        object[key].a ??= [];
+        object[key].a.push(1);
+        object.o ??= {};
+        object.o[key] = 1;
+        await state.setFrom("shrunk", "small", `${large}v`);
+        await state.setFrom("date", "today", new Date());
+        await meet();
+        const expected = { [`${key}123`]: large, [key]: { a: [1] }, o: { [key]: 1 }, shrunk: "small", date: "today" };
+        assert.deepEqual(copy(await observe(rooms[1].state)), expected);
+        await assert.rejects(state.has(`${key}1234`) || state.set(`${key}1234`, 1), { code: "too-large" });
+    },
+
+    async "a held text or counter outlives the deletion of its key"(t) {
+        const { docs, meet } = await devices(t);
+        const maps = docs.map((doc) => doc.map("app"));
+        const [texts, counters] = [maps.map((map) => map.text("a")), maps.map((map) => map.counter("a"))];
+        for (const deleter of [1, 0, 1]) {
+            await Promise.all([texts[0].insert(0, "new"), counters[0].add(2)]);
+            await meet();
+            assert.deepEqual([texts[1].value, counters[1].value], ["new", 2]);
+            await maps[deleter].delete("a");
+            await meet();
+            assert.equal(maps[0].text("a"), texts[0]);
+        }
+    },
+
+    async "what a watcher reads makes no default of the program's next write"(t) {
+        const { docs, meet, observe } = await devices(t);
+        await Promise.all([docs[0].map("app").assign({ a: "old", b: "old" }), docs[0].register("r").set("old")]);
+        const [map, list] = [docs[1].map("app"), docs[1].list("list")];
+        const [state] = await Promise.all([observe(map), list.ready, sleep(5)]);
+        list.watch(() => [map.get("a"), state.b]);
+        const register = docs[1].register("r");
+        register.watch(() => {});
+        await register.ready;
+        await Promise.all([register.set("new"), list.push(1), map.set("a", "new"), (state.b = "new")]);
+        await meet();
+        assert.deepEqual([map.value, register.value], [{ a: "new", b: "new" }, "new"]);
     },
 };

@@ -174,6 +174,87 @@ export const tests = {
         const names = async () => (await window.room.vault.list()).map(({ name }) => name);
         assert.deepEqual(await eventually(tab, names), ["diary"]);
     },
+
+    async "a node reads the defaults of tabs, which replace no edit and double nothing"(t) {
+        const link = `http://localhost/#room=r&secret=${"6".repeat(64)}`;
+        const mesh = await startCluster(t, link, "--signalling", "manual");
+        const [invitation, nodeKey] = [await mesh("invite", "a"), await mesh("keys", "a")];
+        const at = (action, ...path) => mesh("channel", action, "a", "doc", "app", ...path);
+        const read = (key) => Promise.all([mesh("get", "a", key), at("read", "map", key, "register")]);
+        const write = (key, value) =>
+            Promise.all([mesh("set", "a", key, value), at("edit", "map", key, "register", "write", value)]);
+        async function expect(values) {
+            for (const [key, value] of Object.entries(values)) assert.deepEqual(await read(key), [value, value], key);
+        }
+        async function open(source) {
+            const data = await source?.run(async () => [...(await window.room.export())]);
+            const tab = await t.page("chromium");
+            const enter = async (link, data) => {
+                await window.enter(link, { signalling: "manual", persist: false, import: new Uint8Array(data) });
+            };
+            if (data) await tab.run(enter, invitation, data);
+            else await tab.run((link) => window.enter(link, { signalling: "manual", persist: false }), invitation);
+            await tab.run(async () => {
+                const maps = [window.room.state, window.room.channel("doc").map("app")];
+                const states = await Promise.all(maps.map((await import("mesh-room")).observe));
+                window.both = (use) => Promise.all(maps.map((map, index) => use(map, states[index])));
+            });
+            return tab;
+        }
+        async function connect(tab) {
+            const offer = (key) =>
+                new Promise((resolve) => window.room.once("signal", ({ text }) => resolve(text)).connect(key));
+            const answer = await mesh("signal", "a", await tab.run(offer, nodeKey));
+            await tab.run((text) => window.room.receiveSignal(text), answer);
+            await tab.until(() => window.room.peers.length > 0);
+        }
+        const sync = () => window.room.sync({ peers: 1 });
+
+        await Promise.all([write("title", "native"), write("numbers", "[1]"), at("edit", "register", "write", "edit")]);
+        const [first, offline] = [await open(), await open()];
+        await offline.run(() => window.both((map) => map.set("theme", "dark")));
+        await first.run(async () => {
+            await window.both(async (map, state) => {
+                for (const key of ["title", "theme", "font"]) if (!map.has(key)) await map.set(key, "default");
+                for (const key of ["n", "n", "gone", "gone"]) await map.set(key, (map.get(key) ?? 0) + 1);
+                await map.setFrom("hook", [7, 8], [7]);
+                state.numbers ??= [];
+                state.numbers.push(2);
+            });
+            const register = window.room.channel("doc").register("app");
+            if (register.value === undefined) await register.set("default");
+        });
+        const second = await open(first);
+        await second.run(() => window.both((_, state) => [state.numbers.push(3), state.n++]));
+        await connect(first);
+        await first.run(sync);
+        await expect({ title: "native", theme: "default", n: "2", hook: "[7,8]", numbers: "[1,2]" });
+        assert.equal(await at("read", "register"), "edit");
+        const keys = ["font", "gone", "hook", "n", "numbers", "theme", "title"];
+        assert.deepEqual((await at("read", "map")).match(/^\S+/gm), keys);
+
+        await write("hook", "[7]");
+        await Promise.all([mesh("set", "a", "gone", "--delete"), at("edit", "map", "remove", "gone")]);
+        await first.run(sync);
+        const shown = await first.run(() => window.both((map) => [map.get("hook"), map.has("gone")]));
+        assert.deepEqual(shown, Array(2).fill([[7], false]));
+        await first.run(() => window.room.leave());
+
+        await offline.run(() =>
+            window.both((_, state) => {
+                state.font ??= "another default";
+                state.font = "serif";
+                state.window ??= { width: 80 };
+            }),
+        );
+        await connect(offline);
+        await untilEqual(() => read("theme"), ["dark", "dark"], "a tab needs no call of sync()");
+        await untilEqual(() => read("font"), ["serif", "serif"]);
+        await offline.run(() => window.room.leave());
+        await connect(second);
+        await second.run(() => window.room.leave());
+        await expect({ n: "3", numbers: "[1,2,3]", hook: "[7]", theme: "dark", "window/width": "80" });
+    },
 };
 
 export const longTests = {
