@@ -189,6 +189,7 @@ export function drawFeature(draw, key) {
         key,
         kind,
         isOneValue,
+        isInState: choices.isInState,
         samples: hasDefault ? choices.samples : [],
         title: hasDefault ? `${kind} ${JSON.stringify(choices)}` : kind,
         open({ library, room, isOlder }, isFirstEver) {

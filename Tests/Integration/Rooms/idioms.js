@@ -145,7 +145,7 @@ class Visits {
         const record = (act) => {
             this.log.push({ number, text: `${device.name} ${verb} ${act.written?.at(-1) ?? name}` });
             this.platform.note(verb);
-            intentions.note(device, { verb, name, ...act });
+            intentions.note(device, { verb, name, saw: wordsOf(items), ...act });
         };
         // A page closes the dialog of an item that it removes or replaces itself.
         if (verb === "replace" || (verb === "remove" && device.dialogs[number]?.name === name))

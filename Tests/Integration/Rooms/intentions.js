@@ -7,6 +7,13 @@ import { SAMPLE } from "./features.js";
 export const wordsOf = (items) => items.flatMap(({ name, note }) => [name, ...(note?.split(" ") ?? [])]);
 const areConcurrent = (one, other) => one !== other && !one.past.has(other) && !other.past.has(one);
 
+/** Whether an older tab had received an act but did not show it, so that its own later act is a concurrent one. */
+function isHiddenFrom(act, later) {
+    if (act.device.isOlder || !later.device.isOlder || !later.past.has(act)) return false;
+    const isMissing = (word) => !later.saw.includes(word) && ![...later.past].some((any) => any.removed.includes(word));
+    return act.written.some(isMissing) || act.removed.some((word) => later.saw.includes(word));
+}
+
 export class Intentions {
     /** The words of all losing values, and whether one was more than a default. */
     reported = new Set();
@@ -19,17 +26,18 @@ export class Intentions {
         this.feature = feature;
     }
 
-    /** `act` has a `verb`, the `name` of its item, and the words that it has `written` and knowingly `removed`. */
+    /** `act` has a `verb`, the `name` of its item, and the words that it `saw`, has `written` and has `removed`. */
     note(device, act) {
         const past = new Set(this.#acts.filter((earlier) => device.known.has(earlier)));
-        this.#acts.push({ written: [], removed: [], ...act, past, device });
+        this.#acts.push({ saw: [], written: [], removed: [], ...act, past, device });
         device.known.add(this.#acts.at(-1));
     }
 
     /** An older tab has no event, so a write can lose unreported if that is where it first meets a concurrent one. */
     noteMeeting(older, peer) {
         const onlyAt = (one, other) => this.#acts.filter((act) => one.known.has(act) && !other.known.has(act));
-        if (onlyAt(peer, older).length > 0) for (const act of onlyAt(older, peer)) act.hasNoWitness = true;
+        if (onlyAt(peer, older).some(({ verb }) => verb !== "open"))
+            for (const act of onlyAt(older, peer)) act.hasNoWitness = true;
     }
 
     /** Whether the manual lets another act win against this one. Opening a page never may. */
@@ -40,8 +48,7 @@ export class Intentions {
         const { kind, isOneValue } = this.feature;
         if (isOneValue && edits.some((one) => edits.some((other) => compete(one, other)))) return true;
         return edits.some((other) => {
-            // An older tab may not show what it has received, and then cannot remove it either.
-            const isHidden = act.device.isOlder !== other.device.isOlder && (other.device.isOlder || !act.written[0]);
+            const isHidden = isHiddenFrom(act, other) || (!act.written[0] && isHiddenFrom(other, act));
             if (!areConcurrent(act, other) && !isHidden) return false;
             if (other.verb === "replace" || (other.name === act.name && other.verb !== "move")) return true;
             if (other.verb === "edit" && act.removed.includes(other.name)) return true;
@@ -74,12 +81,13 @@ export class Intentions {
         for (const act of this.#acts) {
             const hasRival = this.#hasRival(act);
             // An older tab removes an item with the notes that it cannot show.
-            const isGone = this.#acts.some((other) => other.past.has(act) && other.removed.includes(act.name));
+            const isGone = this.#acts.some((other) => isHiddenFrom(act, other) && other.removed.includes(act.name));
             for (const word of act.written.filter((written) => !removed.has(written) && !isGone)) {
                 note("items checked");
                 if (shown.includes(word)) continue;
                 assert.ok(hasRival, `lost: ${word}, with which no edit competes`);
-                const needsEvent = !act.device.isOlder && !act.hasNoWitness;
+                // In shared state, only the tag of its writer tells that a value was replaced unseen.
+                const needsEvent = !(act.device.isOlder && this.feature.isInState) && !act.hasNoWitness;
                 assert.ok(this.reported.has(word) || !needsEvent, `unreported: ${word} has lost silently`);
                 note("losing values");
             }
@@ -92,7 +100,10 @@ export class Intentions {
                 assert.ok(!shown.includes(word), `returned: ${word} was removed`);
         }
         const edits = this.#acts.filter(({ verb, isFirstEver }) => verb !== "open" || isFirstEver);
-        const mayConflict = edits.some((one) => one.device.isOlder || edits.some((other) => areConcurrent(one, other)));
+        // In shared state, the write of an older tab does not say what it had seen.
+        const mayConflict =
+            edits.some(({ device }) => device.isOlder && this.feature.isInState) ||
+            edits.some((one) => edits.some((other) => areConcurrent(one, other) || isHiddenFrom(one, other)));
         assert.ok(mayConflict || !this.hasConflict, "false alarm: an event without concurrent edits");
     }
 }
