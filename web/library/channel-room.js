@@ -3,6 +3,7 @@ import { ClosedChannel } from "./closed-channel.js";
 import { mergeContext } from "./conflicts.js";
 import { Emitter } from "./emitter.js";
 import { checkArgument, checkedOptions, MeshError, toError } from "./errors.js";
+import { LOCAL_CHANNEL } from "./keyed-data.js";
 import { importKeyPair, randomBytes } from "./keys.js";
 import { NativeSync } from "./native-sync.js";
 import { toMilliseconds, toPeer } from "./peer.js";
@@ -264,7 +265,8 @@ export class ChannelRoom extends Emitter {
      */
     async sync(options = {}) {
         checkedOptions(options, "sync", ["timeout", "peers", "channels"]);
-        const opened = [...this.#channels.values(), ...this.#closedChannels.values()];
+        const closed = [...this.#closedChannels.values()].filter(({ name }) => name !== LOCAL_CHANNEL);
+        const opened = [...this.#channels.values(), ...closed];
         const { timeout = DEFAULT_SYNC_TIMEOUT, peers = 0, channels = opened } = options;
         checkArgument(
             Array.isArray(channels) && channels.every((channel) => opened.includes(channel)),

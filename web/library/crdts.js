@@ -2,9 +2,9 @@
 import { mergeContext } from "./conflicts.js";
 import { checkArgument } from "./errors.js";
 import { DELETED, LAYOUT_VERSION } from "./generations.js";
-import { isSame } from "./merge.js";
+import { isBlank, isSame } from "./merge.js";
 import { Reads } from "./recent.js";
-import { areEqual, decodeValue, encodeValue } from "./values.js";
+import { areEqual, decodeValue, digestOf, encodeValue } from "./values.js";
 import { Watchable } from "./watchable.js";
 
 /** @typedef {import("./address.js").Address} Address */
@@ -27,6 +27,8 @@ export class Register extends Watchable {
     #defaults = [];
     /** Whether the latest write is a default that has lost, which older tabs and native nodes show nevertheless. */
     #isDisputed = false;
+    /** Whether the value is only the default `null`. */
+    #isPlaceholder = false;
     #placeOfDefaults;
     /** @type {import("./conflicts.js").Copier} */
     #copier;
@@ -62,12 +64,15 @@ export class Register extends Watchable {
                 const defaults = values.filter((bytes) => this.#defaults.some((other) => areEqual(bytes, other)));
                 if (defaults.length > 0 && values.length > 1) address.host.tell("layout", LAYOUT_VERSION);
                 const edits = values.filter((bytes) => !defaults.includes(bytes));
-                this.#values = [...defaults.reverse(), ...edits].map(decodeValue);
+                const blankness = (/** @type {Uint8Array} */ bytes) => Number(isBlank(decodeValue(bytes)));
+                defaults.reverse().sort((first, second) => blankness(second) - blankness(first));
+                this.#values = [...defaults, ...edits].map(decodeValue);
+                this.#isPlaceholder = edits.length === 0 && this.#values.at(-1) === null;
                 const index = this.#values.findIndex((value) => isSame(value, former));
                 // Only older tabs and native nodes leave the defaults in place when they write.
                 const isUnseen = index >= 0 || (this.#isDisputed && this.#defaults.length > 0 && values.length > 0);
                 if (isUnseen && !isSame(former, this.#values.at(-1)))
-                    address.reportLoss(former, index >= 0 && index < defaults.length);
+                    this.#reportLoss(former, index >= 0 && index < defaults.length);
                 this.#isDisputed = edits.length > 0 && edits.at(-1) !== values.at(-1);
                 this.#copier.isDue = defaults.length > 0 && (edits.at(-1) ?? defaults.at(-1)) !== values.at(-1);
                 if (this.#copier.isDue) address.host.tell("uncopied");
@@ -79,7 +84,7 @@ export class Register extends Watchable {
     }
 
     get value() {
-        this.#reads.current.note("isEmpty", this.#values.length === 0);
+        this.#reads.current.note("isEmpty", this.#values.length === 0 || this.#isPlaceholder);
         return this.#values.at(-1);
     }
 
@@ -95,6 +100,14 @@ export class Register extends Watchable {
         await this.#write(encodeValue(value), isDefault);
     }
 
+    /** @type {(lost: Value, isGuess: boolean) => Promise<void>} */
+    async #reportLoss(lost, isGuess) {
+        const [address, { stream, path }] = [this.#address, this.#placeOfDefaults];
+        if (!isGuess || isBlank(lost)) return address.reportLoss(lost, isGuess);
+        const makers = { ...address.describe("counter"), stream, path: [path[0] + digestOf(encodeValue(lost))] };
+        address.reportLoss(lost, (await address.host.readOnce(makers).catch(() => 0)) > 1);
+    }
+
     /** Writes the winner again for native nodes, which show the latest write. */
     async #copy() {
         if (!this.#copier.isDue || this.#writeCount > 0) return;
@@ -106,7 +119,12 @@ export class Register extends Watchable {
     async #write(bytes, isDefault) {
         const { stream, path } = this.#placeOfDefaults;
         const note = isDefault ? [stream, path, "write", bytes] : [stream, [], "clear", path[0]];
-        const write = this.#address.edit([[[], "write", bytes]], isDefault || this.#defaults.length > 0 ? [note] : []);
+        /** @type {unknown[][]} */
+        const notes = isDefault || this.#defaults.length > 0 ? [note] : [];
+        // A default that several devices have made is no user's input.
+        if (isDefault && bytes && this.#values.length === 0)
+            notes.push([stream, [path[0] + digestOf(bytes)], "add", 1]);
+        const write = this.#address.edit([[[], "write", bytes]], notes);
         this.#writeCount++;
         await write.finally(() => this.#writeCount--);
     }

@@ -5,8 +5,8 @@
 // Only for native nodes is that value copied to the key; see copies.js.
 import { DELETED, ID, isGeneration, MARK } from "./generations.js";
 import { randomBytes } from "./keys.js";
-import { isSame, merge } from "./merge.js";
-import { areEqual, decodeValue, digestOf, encodeValue, fromUTF8, toHex, toUTF8 } from "./values.js";
+import { isBlank, isPositional, isSame, merge, withInput } from "./merge.js";
+import { areEqual, decodeValue, digestOf, encodeValue, fromUTF8, isPlainObject, toHex, toUTF8 } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 
@@ -15,11 +15,12 @@ import { areEqual, decodeValue, digestOf, encodeValue, fromUTF8, toHex, toUTF8 }
  * @typedef {object} Entry
  * @property {string} stored
  * @property {string} key
- * @property {string} kind `value`, `id`, `deletion`, `guess`, `edit`, `claim`, `base` or `copy`.
+ * @property {string} kind `value`, `id`, `deletion`, `guess`, `edit`, `claim`, `known`, `base` or `copy`.
  * @property {string} stamp Empty for the first three kinds.
  * @property {Uint8Array} bytes
  * @property {"shown" | "lost"} [fate]
  * @property {boolean} [wasShown]
+ * @property {boolean} [isSample] Whether another device has made the same default.
  * @property {boolean} [isOverwrittenHere] Whether this page has replaced or removed it.
  */
 
@@ -30,10 +31,14 @@ export const FLAG = toUTF8("~g000000000000");
 /** A stamp has the time, the digest of the guessed value, and a random part; these are the ends of the first two. */
 const [TIME_END, DIGEST_END] = [9, 17];
 const STAMP_LENGTH = 25;
+/** Begins the stamp of a blank default, which therefore ranks after all others. */
+export const BLANK = "z";
+/** Ends the stamp of an object with one field, as `{ ...old, [id]: item }` makes it. */
+export const SINGLE = "s";
 /** The rank of a value that an application has written; more than a key ever has guesses. */
 export const WRITTEN = 1e6;
-const RECORD = new RegExp(`^(?:${MARK}|${DELETED})/~(guess|edit|claim|base|copy)(\\w{25})/(.*)$`, "s");
-const NOTE = new RegExp(`^${DELETED}/~(claim|base|copy)\\w{25}/`);
+const RECORD = new RegExp(`^(?:${MARK}|${DELETED})/~(guess|edit|claim|known|base|copy)(\\w{25})/(.*)$`, "s");
+const NOTE = new RegExp(`^${DELETED}/~(claim|known|base|copy)\\w{25}/`);
 const EMPTY_OBJECT = new RegExp(`^${DELETED}/(.*)/~guess(\\w{25})$`, "s");
 
 /** Takes the place of a value in a write. */
@@ -94,8 +99,20 @@ export function hasRoomForRecords(key, limit) {
  */
 export function newStamp(value, former) {
     const text = JSON.stringify(value, (_, part) => (part instanceof Uint8Array ? digestOf(part) : part));
-    const rank = Date.now().toString(36).padStart(TIME_END, "0") + digestOf(toUTF8(text));
-    return (former ?? rank).slice(0, DIGEST_END) + toHex(randomBytes(4));
+    const time = Date.now().toString(36).padStart(TIME_END, "0");
+    const rank = (isBlank(value) ? BLANK + time.slice(1) : time) + digestOf(toUTF8(text));
+    const stamp = (former ?? rank).slice(0, DIGEST_END) + toHex(randomBytes(4));
+    return isPlainObject(value) && Object.keys(value).length === 1 ? stamp.slice(0, -1) + SINGLE : stamp;
+}
+
+/**
+ * Whether a default may be what a user has entered, and is not yet part of another value.
+ * @type {(stamp: string, entries: Entry[]) => boolean}
+ */
+export function mayBeInput(stamp, entries) {
+    /** @param {Entry} other */
+    const isTwin = (other) => areSameDefault(other.stamp, stamp) && (other.stamp !== stamp || other.kind === "known");
+    return !stamp.startsWith(BLANK) && !entries.some(isTwin);
 }
 
 /** @type {(first: string, second: string) => boolean} */
@@ -172,7 +189,10 @@ export function lineagesOf(entries) {
  * @param {Lineage[]} lineages
  */
 export function leadersOf(lineages) {
-    const [oldest, edited] = [lineages[0], lineages.find(({ isEdited }) => isEdited)];
+    const [oldest] = lineages;
+    const [edited] = lineages
+        .filter(({ isEdited }) => isEdited)
+        .sort((first, second) => (first.stamp.slice(1) < second.stamp.slice(1) ? -1 : 1));
     if (!edited) return lineages.slice(0, 1);
     return areSameDefault(edited.stamp, oldest.stamp) ? [edited] : [edited, oldest];
 }
@@ -182,18 +202,36 @@ export function leadersOf(lineages) {
  * @param {Entry} top
  * @param {Lineage[]} lineages
  * @param {Lineage[]} leaders
+ * @param {string[]} inputs The stamps of those whose default may be what a user has entered.
  * @param {boolean} isDefault Whether `top` is the copy of a default, which gives way to the first edit.
  */
-export function combine(top, lineages, leaders, isDefault) {
+export function combine(top, lineages, leaders, inputs, isDefault) {
     const valueOf = (/** @type {Entry | undefined} */ entry) => entry && decodeValue(entry.bytes);
     let { bytes } = top;
     for (const lineage of lineages) {
-        const entry = lineage.edit ?? (leaders.includes(lineage) ? lineage.guess : undefined);
+        const entry = lineage.edit ?? lineage.guess;
         if (!entry || entry === top) continue;
-        const [base, edited] = [valueOf(lineage.edit && lineage.guess), valueOf(entry)];
-        if (isSame(base, edited)) continue;
-        entry.fate = isMark(bytes) ? "lost" : "shown";
-        if (entry.fate === "lost") continue;
+        const [edited, isLeader] = [valueOf(entry), leaders.includes(lineage)];
+        // Beside a blank array, another default is like an edit of that.
+        const origin = isLeader && Array.isArray(edited) ? [valueOf(leaders[0].guess)].find(isBlank) : undefined;
+        const base = lineage.edit ? valueOf(lineage.guess) : origin;
+        const isWhole = isLeader && (Array.isArray(origin) || !(Array.isArray(edited) && isPositional(edited)));
+        let isLeftOut = false;
+        if ((lineage.edit || !isWhole) && lineage.guess && inputs.includes(lineage.stamp) && !isMark(bytes)) {
+            const defaults = lineages.filter((other) => other !== lineage).map(({ guess }) => valueOf(guess));
+            const [guessed, former] = [valueOf(lineage.guess), decodeValue(bytes)];
+            const lose = () => (isLeftOut = true);
+            const value = isWhole
+                ? merge(origin, guessed, former, lose)
+                : withInput(guessed, former, defaults, lose);
+            if (value !== former) bytes = encodeValue(value);
+            entry.fate = isLeftOut ? "lost" : "shown";
+            // An edit replaces a scalar, and says which places of a board matter.
+            isLeftOut &&= Array.isArray(guessed) ? !isPositional(guessed) : isPlainObject(guessed);
+        }
+        if (lineage.edit ? isSame(base, edited) : !isWhole) continue;
+        entry.fate = isMark(bytes) || (isLeftOut && !isBlank(edited)) ? "lost" : "shown";
+        if (isMark(bytes)) continue;
         const others = lineages.filter((other) => other.edit && other !== lineage).map(({ guess }) => valueOf(guess));
         const target = decodeValue(bytes);
         let isLost = false;

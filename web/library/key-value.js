@@ -205,7 +205,7 @@ export class KeyValue extends Watchable {
     /**
      * Returns the stamps of the guessed objects at a stored key, and the leading one if it has nothing else.
      * @param {string} key
-     * @returns {{ objects: string[], guessed?: string }}
+     * @returns {{ objects: string[], guessed?: string, isPlaceholder?: boolean }}
      */
     guessesAt(key) {
         return this.#resolver.slots.get(key) ?? { objects: [] };
@@ -342,10 +342,12 @@ export class KeyValue extends Watchable {
         const isGuess = reads.includes(false);
         /** @type {(assignment: Assignment, index: number) => Write[]} */
         const writesFor = ([key, bytes], index) => {
-            const old = this.#shown.get(storedKey(key, this.#getStored))?.bytes;
+            const stored = storedKey(key, this.#getStored);
+            const old = this.#shown.get(stored)?.bytes;
             // Saving what was just read is no edit, and must not undo a peer's.
             if (reads[index] && old && bytes && areEqual(old, bytes)) return [];
-            if (!isGuess || old || !bytes) return this.#toStored([key, bytes]);
+            const isDefault = old ? reads[index] && this.guessesAt(stored).isPlaceholder : isGuess;
+            if (!isDefault || !bytes) return this.#toStored([key, bytes]);
             const [base, edited] = initial === undefined ? [decodeValue(bytes)] : [initial, decodeValue(bytes)];
             return this.#toStored([key, bytes], new Guess(base, newStamp(base), edited));
         };

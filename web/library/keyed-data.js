@@ -2,17 +2,18 @@
 
 /** @typedef {import("./core.js").Item} Item */
 
+/** The closed channel without members, in which a tab stores what must not leave its device. */
+export const LOCAL_CHANNEL = "~local";
 const SAVING = ["vault.put", "vault.grant", "raft.create", "channel.assign"];
 
 /** @param {Item} item An input of the core. */
 export function usesClosedChannel([name, , , args]) {
-    return name === "call" && Array.isArray(args?.channel);
+    return name === "call" && Array.isArray(args?.channel) && args.channel[0] !== LOCAL_CHANNEL;
 }
 
 /** @param {Item} item An input of the core. */
-export function savesKeyedData(item) {
-    const [name, , method] = item;
-    return name === "call" && (SAVING.includes(method) || (method === "channel.edit" && usesClosedChannel(item)));
+export function savesKeyedData([name, , method, args]) {
+    return name === "call" && (SAVING.includes(method) || (method === "channel.edit" && Array.isArray(args.channel)));
 }
 
 /** @param {string[]} keys */

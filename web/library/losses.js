@@ -1,6 +1,6 @@
 import { stepsOf, unescaped } from "./generations.js";
 import { isFlag, isMark } from "./guesses.js";
-import { field, isSame } from "./merge.js";
+import { field, isBlank, isSame } from "./merge.js";
 import { decodeValue, define, isPlainObject } from "./values.js";
 
 /**
@@ -11,7 +11,8 @@ export function losingValues(losses) {
     /** @type {Map<string, { lost?: import("./values.js").Value, isDefault: boolean }>} */
     const values = new Map();
     for (const { entry, depth } of losses) {
-        const [value, isDefault] = [decodeValue(entry.bytes), entry.kind === "guess"];
+        const value = decodeValue(entry.bytes);
+        const isDefault = entry.kind === "guess" && (entry.isSample || isBlank(value));
         const isStructure = isFlag(entry.bytes) || isMark(entry.bytes) || isSame(value, {});
         if (isStructure || (isDefault && isSame(value, []))) continue;
         const names = stepsOf(entry.key).map(({ name }) => name);

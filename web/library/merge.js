@@ -49,6 +49,80 @@ export function merge(base, edited, target, lose, others = []) {
 
 /** @type {(base: Value[], edited: Value[], target: Value[], lose: () => void, others: Value[]) => Value[]} */
 function mergeArrays(base, edited, target, lose, others) {
+    if (!keepPlaces(base, edited, target)) return mergeLists(base, edited, target, lose, others);
+    const added = mergeLists([], edited.slice(base.length), target.slice(base.length), lose, others);
+    return base.map((element, index) => merge(element, edited[index], target[index], lose)).concat(added);
+}
+
+/**
+ * Whether only its place tells an element from the others, as on a board or in a tally.
+ * @param {Value[]} elements
+ */
+export function isPositional(elements) {
+    const hasName = (/** @type {Value} */ element) => (typeof element === "string" ? element : traits(element)[0]);
+    return !elements.every(hasName) || hasRepeats(elements);
+}
+
+/** @param {Value[]} elements */
+function hasRepeats(elements) {
+    return new Set(elements.map((element) => JSON.stringify(element))).size < elements.length;
+}
+
+/**
+ * Whether both sides have assigned to the places of an array, and not inserted, removed or reordered its elements.
+ * @type {(base: Value[], ...sides: Value[][]) => boolean}
+ */
+function keepPlaces(base, ...sides) {
+    if (sides.some(({ length }) => length < base.length)) return false;
+    const isFixed = sides.every(({ length }) => length === base.length);
+    const shifts = sides.map((side) => pair(base, side)).filter((places) => places.some((to, from) => to !== from));
+    if (isPositional(base)) {
+        const isReordered = shifts.some((places) => places.filter(Number.isInteger).length === base.length);
+        return hasRepeats(base) || (isFixed ? !isReordered : shifts.length === 0);
+    }
+    return isFixed && shifts.length === 0 && base.every((old, index) => sides.some((side) => isSame(old, side[index])));
+}
+
+/**
+ * Whether a value has nothing that a user could have entered.
+ * @type {(value: Value) => boolean}
+ */
+export function isBlank(value) {
+    return Array.isArray(value) || isPlainObject(value) ? Object.values(value).every(isBlank) : (value ?? "") === "";
+}
+
+/**
+ * Returns `target` with what a default has beyond the `others`, if that is one item, as after `[...(old ?? []), item]`.
+ * Several are more likely a page's samples or settings, and an item like one that is known would be doubled.
+ * @type {(guessed: Value, target: Value, others: Value[], lose: () => void) => Value}
+ */
+export function withInput(guessed, target, others, lose) {
+    if (Array.isArray(guessed) && Array.isArray(target)) {
+        const known = others.filter(Array.isArray).flat();
+        const items = guessed.filter((item) => !known.some((other) => isSame(other, item)));
+        const twins = pair(items, target);
+        /** @type {(item: Value, twin: Value) => boolean} */
+        const isPartOf = (item, twin) =>
+            Object.keys(item).every((name) => isBlank(item[name]) || isSame(item[name], field(twin, name)));
+        if (items.every((item, at) => at in twins && (!isPlainObject(item) || isPartOf(item, target[twins[at]]))))
+            return target;
+        // A sample may get a new id on each device.
+        const isSample = known.some((other) => other?.id && isSame({ ...other, id: 0 }, { ...items[0], id: 0 }));
+        const isOne = items.length === 1 && items[0] && (guessed.length === 1 || !isPositional(guessed));
+        if (isOne && !isSample && twins.length === 0) return [...target, ...items];
+    } else if (isPlainObject(guessed) && isPlainObject(target)) {
+        const names = Object.keys(guessed).filter((name) => !isSame(guessed[name], field(target, name)));
+        const [name, ...rest] = names.filter((key) => !others.some((other) => isSame(guessed[key], field(other, key))));
+        if (name === undefined) return target;
+        const [own, old, ...inner] = [guessed, target, ...others].map((value) => field(value, name));
+        if (rest.length === 0) return { ...target, [name]: old === undefined ? own : withInput(own, old, inner, lose) };
+    }
+    if (!isSame(guessed, target)) lose();
+    return target;
+}
+
+/** @type {typeof mergeArrays} */
+function mergeLists(base, edited, target, lose, others) {
     const result = [...target];
     const [inEdited, inTarget] = [pair(base, edited), pair(base, target)];
     for (const [index, element] of base.entries()) {

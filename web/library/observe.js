@@ -56,8 +56,9 @@ export async function observe(map) {
     /** @type {(target: any, name: string, value: Value) => import("./tree.js").Manner} */
     function mannerOf(target, name, value) {
         const [{ absent, source }, former] = [readsOf(target), field(target, name)];
+        const isMissed = missed?.target === target && missed?.name === name;
         // One missing field, such as `isInitialised`, may stand for several.
-        const isGuess = absent.size > 0 || source === "copied";
+        const isGuess = former === null ? isMissed : absent.size > 0 || source === "copied";
         if (isContainer(value)) absent.delete(name);
         if (!isPlainObject(former)) return { isGuess, source: "read" };
         const keepsObject = Object.entries(former).some(

@@ -10,6 +10,10 @@ import { areEqual, digestOf, fromUTF8, toHex, toUTF8 } from "./values.js";
 const [TAG, SEEN] = [`${DELETED}/~tag/`, `${DELETED}/~seen`];
 /** A tag looks like a generation, so that maps hide it. This many of its characters name its writer. */
 const WRITER_LENGTH = 8;
+/** This many more are from the digest of its value, and the last two are random. */
+const DIGEST_LENGTH = 4;
+/** Replaces the writer in the name of a tag whose value a native node or an older tab had already replaced. */
+const NOBODY = "~g000000";
 /** The milliseconds that the other keys of a write may take to arrive; a guess, many times a usual round trip. */
 const ARRIVAL_TIME = 2000;
 
@@ -23,6 +27,8 @@ export class Overwrites {
     names = [];
     /** @type {Map<string, string>} */
     #notes = new Map();
+    /** @type {Map<string, Uint8Array>} */
+    #values = new Map();
     /**
      * By key: the tag of this node's write, until another node has replaced that.
      * @type {Map<string, string>}
@@ -37,12 +43,11 @@ export class Overwrites {
     /** @param {import("./host-client.js").HostClient} host */
     constructor(host) {
         this.host = host;
-        /** @type {Map<string, Uint8Array>} */
-        const stored = new Map();
-        const stopLoading = host.handle("state", ({ key, value }) => stored.set(fromUTF8(key), value));
         host.handle("state", ({ key, value }) => {
             const name = fromUTF8(key);
             if (name.startsWith(TAG) || name.startsWith(SEEN)) this.#notes.set(name, value ? fromUTF8(value) : "");
+            else if (value) this.#values.set(name, value);
+            else this.#values.delete(name);
             const write = this.#written.get(name);
             if (!write) return;
             if (value && areEqual(value, write.bytes)) write.age = 0;
@@ -52,19 +57,18 @@ export class Overwrites {
             const writer = this.#writer;
             for (const [key, tag] of this.#notes)
                 if (key.startsWith(TAG) && tag.startsWith(writer)) this.#own.set(key.slice(TAG.length), tag);
-            for (const [key, bytes] of stored) {
+            for (const [key, bytes] of this.#values) {
                 const tag = this.#own.get(key);
                 if (tag) this.#written.set(key, { bytes, tag, arrival: Infinity, age: 0 });
             }
-            stopLoading();
-            stored.clear();
         });
     }
 
     /** @param {string} key */
     async rivalsOf(key) {
         const write = this.#written.get(key);
-        return write?.age === 1 && this.#notes.get(seenKey(write.tag, key)) !== write.tag ? [write.bytes] : [];
+        if (write?.age !== 1) return [];
+        return this.#notes.get(seenKey(write.tag, key))?.endsWith(write.tag.slice(WRITER_LENGTH)) ? [] : [write.bytes];
     }
 
     noteNativeSync() {
@@ -85,8 +89,12 @@ export class Overwrites {
         const notes = [];
         const former = this.#notes.get(TAG + key);
         const isTagged = bytes && mergeContext(this.host).report && !key.startsWith(DELETED);
-        const tag = isTagged ? this.#writer + toHex(randomBytes(3)) : "";
-        if (former && !former.startsWith(this.#writer)) notes.push([seenKey(former, key), toUTF8(former)]);
+        const tag = isTagged ? this.#writer + digestOf(bytes).slice(0, DIGEST_LENGTH) + toHex(randomBytes(1)) : "";
+        if (former && !former.startsWith(this.#writer)) {
+            const [value, rest] = [this.#values.get(key), former.slice(WRITER_LENGTH)];
+            const isSeen = value && digestOf(value).startsWith(rest.slice(0, DIGEST_LENGTH));
+            notes.push([seenKey(former, key), toUTF8(isSeen ? former : NOBODY + rest)]);
+        }
         if (tag || former) notes.push([TAG + key, tag ? toUTF8(tag) : null]);
         if (tag) this.#own.set(key, tag);
         else this.#own.delete(key);

@@ -11,8 +11,10 @@ import {
     isMark,
     leadersOf,
     lineagesOf,
+    mayBeInput,
     parseKey,
     rankOf,
+    SINGLE,
     WRITTEN,
 } from "./guesses.js";
 import { isSame } from "./merge.js";
@@ -31,6 +33,9 @@ import { areEqual, decodeValue, isPlainObject } from "./values.js";
  * @property {Lineage[]} leaders Those of `values`, or else of the guessed objects, whose default counts.
  * @property {Lineage[]} rivals The leaders here and above.
  * @property {string[]} objects The stamps of all guessed objects.
+ * @property {string[]} inputs The stamps of the guesses that are kept, because a user may have entered them.
+ * @property {string[]} samples Those here and above of which another device has made the same.
+ * @property {boolean} isPlaceholder Whether its value is only the default `null`.
  * @property {string} [guessed] The leading one, if the key has nothing else.
  * @property {boolean} isRevived Whether an earlier version has reopened the first generation of a cleared guess.
  * @property {string} [generation] That of its fields; `undefined` if it can have none.
@@ -99,7 +104,7 @@ export class Resolver {
             if (entry) entries.set(stored, entry);
             else entries.delete(stored);
         }
-        this.hasGuesses ||= parsed.stamp !== "" && parsed.kind !== "copy";
+        this.hasGuesses ||= parsed.stamp !== "" && !["copy", "known"].includes(parsed.kind);
         this.#changed.add(place);
     }
 
@@ -208,22 +213,46 @@ function resolveSlot(key, entries, parent, results) {
     /** @type {(kind: string, origin?: string) => Entry | undefined} */
     const find = (kind, origin = key) => entries.find((entry) => entry.kind === kind && entry.key === origin);
     const origins = entries.filter(({ kind }) => kind === "value").map((entry) => entry.key);
-    const plain = find("value") ?? find("value", origins.sort()[0]);
-    const [id, deletion] = [find("id") ?? find("id", plain?.key), find("deletion")];
+    const stored = find("value") ?? find("value", origins.sort()[0]);
+    const [id, deletion] = [find("id") ?? find("id", stored?.key), find("deletion")];
+    const isDefault = stored !== undefined && rankOf(entries, stored.bytes) === 0;
 
     const all = lineagesOf(entries);
     const objects = all.filter(({ guess }) => guess && isFlag(guess.bytes));
+    const plain = isDefault && objects.length > 0 && isNull(stored) ? undefined : stored;
+    const isInput = (/** @type {Lineage} */ lineage, { stamp } = lineage) =>
+        (parent?.objects.includes(stamp)
+            ? parent.inputs.includes(stamp)
+            : stamp.endsWith(SINGLE) || !objects.includes(lineage)) && mayBeInput(stamp, entries);
+    const inputs = all.filter((lineage) => isInput(lineage)).map(({ stamp }) => stamp);
     // A part of a default counts only with the whole, unless it was edited.
     const counts = (/** @type {Lineage} */ { stamp, isEdited }) =>
-        isEdited || !parent?.objects.includes(stamp) || parent.leaders.some((leader) => leader.stamp === stamp);
-    const values = all.filter(counts).filter(({ guess, edit }) => !isFlag((edit ?? guess)?.bytes ?? new Uint8Array()));
+        isEdited ||
+        inputs.includes(stamp) ||
+        !parent?.objects.includes(stamp) ||
+        parent.leaders.some((leader) => leader.stamp === stamp);
+    /** @param {Lineage} lineage */
+    const yieldsToObject = ({ stamp, guess, edit }) =>
+        !edit &&
+        objects.some((object) => counts(object) && (object.isEdited || object.stamp < stamp || isNull(guess)));
+    const values = all
+        .filter((lineage) => counts(lineage) && !yieldsToObject(lineage))
+        .filter(({ guess, edit }) => !isFlag((edit ?? guess)?.bytes ?? new Uint8Array()));
     // Earlier versions store `{}` when they write into a guessed object, which does not make it another.
     const isOpened = objects.length > 0 && plain && !id && isSame(decodeValue(plain.bytes), {});
     const candidates = objects.filter((lineage) => counts(lineage) && (!plain || (isOpened && lineage.key === key)));
-    const leaders = leadersOf(!plain && values.length > 0 ? values : candidates);
+    const isKnown = (/** @type {Lineage} */ { stamp }) =>
+        entries.some((entry) => entry.kind === "known" && areSameDefault(entry.stamp, stamp));
+    const leaders = leadersOf(!plain && values.length > 0 ? values : candidates).filter(
+        (leader, index) => index === 0 || !isKnown(leader),
+    );
     const top = plain ?? leaders[0]?.edit ?? leaders[0]?.guess;
     const guessed = plain || values.length > 0 ? undefined : top?.stamp;
 
+    const samples = all
+        .map(({ stamp }) => stamp)
+        .filter((stamp) => entries.some((other) => other.stamp !== stamp && areSameDefault(other.stamp, stamp)))
+        .concat(parent?.samples ?? []);
     const rivals = [...leaders, ...(parent?.rivals ?? [])];
     for (const entry of entries) {
         const { kind, stamp, bytes } = entry;
@@ -234,13 +263,13 @@ function resolveSlot(key, entries, parent, results) {
             !rivals.some((rival) => areSameDefault(rival.stamp, stamp)) &&
             !all.some((lineage) => lineage.stamp === stamp && lineage.edit);
         const differs = (kind === "value" || isOtherDefault) && !(top && areEqual(top.bytes, bytes));
+        entry.isSample = kind === "guess" && samples.includes(stamp);
         entry.fate = entry === top ? "shown" : differs ? "lost" : undefined;
     }
 
     const [repeated, next] = [id, deletion].map((entry) => entry && decodeValue(entry.bytes));
     const first = [repeated, next].find(isGeneration);
-    const isDefault = plain !== undefined && rankOf(entries, plain.bytes) === 0;
-    const bytes = guessed ? objectValue(first) : top && combine(top, values, leaders, isDefault);
+    const bytes = guessed ? objectValue(first) : top && combine(top, values, leaders, inputs, isDefault);
     if (bytes) results.set(key, bytes);
     if (id) results.set(`${key}/${ID}`, id.bytes);
     const own = bytes && (id || deletion || isMark(bytes)) ? decodeValue(bytes) : undefined;
@@ -248,5 +277,12 @@ function resolveSlot(key, entries, parent, results) {
     if (top && id && !isPlainObject(own)) top.fate = "lost";
     const generation = generationOf(own, repeated) || (deletion && !isPlainObject(own) ? undefined : "");
     const [stamps, isRevived] = [objects.map(({ stamp }) => stamp), Boolean(isOpened && deletion)];
-    return { entries, bytes, plain, values, leaders, rivals, objects: stamps, guessed, generation, isRevived };
+    const isPlaceholder = top?.kind === "guess" && isNull(top);
+    const guesses = { values, leaders, rivals, objects: stamps, inputs, samples, guessed };
+    return { entries, bytes, plain, ...guesses, generation, isRevived, isPlaceholder };
+}
+
+/** @param {Entry | undefined} entry */
+function isNull(entry) {
+    return entry?.bytes.length === "null".length && decodeValue(entry.bytes) === null;
 }

@@ -1,6 +1,8 @@
 // Turns the writes to a map's keys into writes to the stored keys and records that `Resolver` reads.
 import { DELETED, objectValue, stepsOf } from "./generations.js";
 import {
+    areSameDefault,
+    BLANK,
     Copy,
     emptyObjectKey,
     FLAG,
@@ -39,6 +41,16 @@ export function storedWrites(resolver, writes, { isCausal, keyLimit = Infinity, 
     }
 
     /**
+     * Notes that a default is no input that remains to be kept, and that an equal one is a sample.
+     * @type {(key: string, slot: Slot | undefined, stamp: string) => void}
+     */
+    function know(key, slot, stamp) {
+        const isKnown = slot?.entries.some((entry) => entry.kind === "known" && areSameDefault(entry.stamp, stamp));
+        if (!isKnown && !stamp.startsWith(BLANK) && hasRoomForRecords(key, keyLimit))
+            flag(recordKey("known", stamp, key));
+    }
+
+    /**
      * Claims a key in each guessed object above it, and marks those as edited.
      * @type {(key: string, value: Write[1]) => void}
      */
@@ -67,6 +79,7 @@ export function storedWrites(resolver, writes, { isCausal, keyLimit = Infinity, 
     /** @type {(key: string, slot: Slot | undefined, guess: Guess) => void} */
     function create(key, slot, { bytes, stamp: given, edited }) {
         if (!hasRoomForRecords(key, keyLimit)) return overwrite(key, slot, edited ?? plainValue(key, bytes), true);
+        if (given && (edited || (isPlain && bytes !== FLAG))) know(key, slot, given);
         if (isPlain && bytes !== FLAG) return copy(key, slot, new Copy(edited ?? bytes, edited ? 1 : 0));
         const stamp = given ?? newStamp({}, slot?.guessed);
         remove(key, slot, ["guess", "edit"]);
@@ -100,8 +113,9 @@ export function storedWrites(resolver, writes, { isCausal, keyLimit = Infinity, 
      * Ends the guesses that the plain value includes, and keeps what is needed to merge a concurrent edit of them.
      * @param {Slot} slot
      */
-    function retire({ values }) {
-        for (const { stamp, key, guess, edit } of values) {
+    function retire(slot) {
+        for (const { stamp, key, guess, edit } of slot.values) {
+            know(key, slot, stamp);
             // In a channel, a first edit brings its guess back. In shared state, a later removal would win over it.
             const base = edit ?? (isCausal ? undefined : guess);
             if (base) result.set(recordKey("base", stamp, key), base.bytes);
@@ -118,6 +132,8 @@ export function storedWrites(resolver, writes, { isCausal, keyLimit = Infinity, 
         remove(key, slot, isAnew ? ["value", "copy", "guess", "edit"] : ["value", "copy"]);
         result.set(stored, bytes);
         if (isPlain && !isAnew) return retire(slot);
+        for (const { stamp } of slot?.values ?? []) if (stamp !== leader?.stamp) know(key, slot, stamp);
+        for (const stamp of slot?.objects ?? []) know(key, slot, stamp);
         for (const lineage of isAnew ? [] : slot.values) {
             const { guess, edit } = lineage;
             const base = recordKey("guess", lineage.stamp, lineage.key);
@@ -139,7 +155,7 @@ export function storedWrites(resolver, writes, { isCausal, keyLimit = Infinity, 
             result.set(stored, value);
         } else if (value) overwrite(key, slot, value);
         else {
-            remove(key, slot, ["value", "guess", "edit", "claim", "copy"]);
+            remove(key, slot, ["value", "guess", "edit", "claim", "known", "copy"]);
             // Peers get these last, or the edits would count again meanwhile.
             remove(key, slot, ["base"]);
             if (isCausal || !slot?.leaders.length || slot.plain) result.set(key, null);

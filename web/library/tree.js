@@ -219,6 +219,11 @@ class Tree {
     }
 
     /** @param {Branch} branch */
+    #isVacant({ key, stored, children }) {
+        return (stored === undefined || this.#map.guessesAt(key).isPlaceholder) && !children.has(ID);
+    }
+
+    /** @param {Branch} branch */
     #isObject(branch) {
         return isPlainObject(branch.stored) || isPlainObject(this.#valueOf(branch));
     }
@@ -242,7 +247,7 @@ class Tree {
     #open(branch, result, guess) {
         if (isPlainObject(branch.stored)) return this.#fieldsOf(branch) ?? branch;
         const generation = (this.#isObject(branch) ? this.#generationOf(branch) : this.#nextGeneration(branch)) ?? "";
-        if (guess && isVacant(branch)) result.set(branch.key, guess);
+        if (guess && this.#isVacant(branch)) result.set(branch.key, guess);
         else mark(branch, generation, result);
         return generation ? this.#child(branch, generation) : branch;
     }
@@ -298,9 +303,11 @@ class Tree {
     #write(branch, value, manner, result) {
         const { merges, isUnique, isGuess, source } = manner;
         const [wasObject, isEmpty] = [this.#isObject(branch), isSame(value, {})];
-        const isNew = value !== undefined && !wasObject && isVacant(branch);
+        const isNew = value !== undefined && !wasObject && value !== branch.stored && this.#isVacant(branch);
+        // An object in place of the default `null` is made because there seems to be none.
+        const isDefault = isGuess || (branch.stored === null && isPlainObject(value));
         if (isUnique) return this.#create(branch, value, result);
-        if (isNew && !isEmpty && ((isGuess && !(merges && isPlainObject(value))) || isSame(value, [])))
+        if (isNew && !isEmpty && ((isDefault && !(merges && isPlainObject(value))) || isSame(value, [])))
             return this.#create(branch, value, result, newStamp(value));
         if (isPlainObject(value) && (merges || (isEmpty && !wasObject))) {
             this.#open(branch, result, EMPTY_OBJECT);
@@ -338,11 +345,6 @@ class Tree {
         if (value === undefined) result.set(withoutGenerations(branch.key), undefined);
         for (const parent of [branch, deletion]) removeBelow(parent, result);
     }
-}
-
-/** @param {Branch} branch */
-function isVacant({ stored, children }) {
-    return stored === undefined && !children.has(ID);
 }
 
 /**

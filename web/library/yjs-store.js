@@ -100,6 +100,17 @@ export class DocumentStore {
         await Promise.all(writes);
     }
 
+    /**
+     * Deletes the present updates, once a write has stored them elsewhere.
+     * @param {Promise<void>} write
+     */
+    async clearAfter(write) {
+        const updates = this.#accepted();
+        await write;
+        // What stays is applied again at the next start, which changes nothing.
+        await this.#delete(updates).catch(() => {});
+    }
+
     /** Replaces the updates that the document has by its state. */
     compact() {
         return this.#compact(true);

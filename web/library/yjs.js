@@ -3,6 +3,7 @@ import { Awareness } from "y-protocols/awareness";
 import { Emitter } from "./emitter.js";
 import { checkArgument, checkedOptions, MeshError } from "./errors.js";
 import { shareAwareness } from "./yjs-awareness.js";
+import { Drafts } from "./yjs-drafts.js";
 import { DocumentStore } from "./yjs-store.js";
 
 /**
@@ -26,6 +27,8 @@ const RETRY_PAUSE = 2000;
  */
 export class MeshProvider extends Emitter {
     #store;
+    /** @type {Drafts} */
+    #drafts;
     #isLoaded = false;
     #isLoadDue = false;
     #isSynced = false;
@@ -76,14 +79,16 @@ export class MeshProvider extends Emitter {
 
         const list = this.channel.list("yjs");
         this.#store = new DocumentStore(list, doc, this, (error) => this.#report(error));
+        this.#drafts = new Drafts(this, (error) => this.#report(error));
         /**
          * Resolves once the document has what this device had stored, as in y-indexeddb. It does not wait for peers.
          * @readonly
          * @type {Promise<MeshProvider>}
          */
-        this.whenSynced = list.ready.then(() => {
+        this.whenSynced = Promise.all([list.ready, this.#drafts.ready]).then(() => {
             this.#isLoaded = true;
             if (!this.#destruction) this.#store.load();
+            if (!this.#destruction && this.#drafts.load()) this.#store.mayBeAhead = true;
             this.#exchange();
             return this;
         });
@@ -117,7 +122,7 @@ export class MeshProvider extends Emitter {
         this.#exchange();
     }
 
-    /** Stops the exchange. Later edits are only in memory until `connect`, `flush` or `destroy`. */
+    /** Stops the exchange. Later edits are stored only on this device until `connect`, `flush` or `destroy`. */
     disconnect() {
         const stop = this.#stopAwareness;
         if (!stop) return;
@@ -132,7 +137,7 @@ export class MeshProvider extends Emitter {
     /** Resolves once all that the document has is durable on this device. */
     async flush() {
         if (!this.#isLoaded) await this.whenSynced;
-        await this.#store.flush();
+        await this.#drafts.clearAfter(this.#store.flush());
     }
 
     /** Replaces the stored updates by the document's state. Writers also compact by themselves. */
@@ -143,7 +148,8 @@ export class MeshProvider extends Emitter {
 
     /** Stores the last edits and ends the provider, but not the room. It also ends with its document or its room. */
     destroy() {
-        this.#destruction ??= this.flush().catch((error) => this.#report(error));
+        const isStored = this.room.status.closed && !this.connected && !this.#drafts.isEmpty;
+        this.#destruction ??= isStored ? Promise.resolve() : this.flush().catch((error) => this.#report(error));
         this.disconnect();
         for (const cleanup of this.#cleanups.splice(0)) cleanup();
         return this.#destruction;
@@ -176,7 +182,9 @@ export class MeshProvider extends Emitter {
      */
     #save(update, isLocal) {
         const store = this.#store;
-        if (!this.connected || !(this.#isLoaded || isLocal)) return void (store.mayBeAhead = true);
+        const isNew = this.#isLoaded || isLocal;
+        if (!this.connected && isNew) this.#drafts.add(update, store.mayBeAhead).catch((error) => this.#report(error));
+        if (!this.connected || !isNew) return void (store.mayBeAhead = true);
         store.mayBeAhead ||= this.#haveRolesChanged;
         this.#haveRolesChanged = false;
         (store.mayBeAhead && this.#isLoaded ? store.flush() : store.add(update)).catch((error) => this.#fail(error));
@@ -196,7 +204,7 @@ export class MeshProvider extends Emitter {
     #exchange() {
         if (!this.#isLoaded || !this.connected) return;
         this.#store.load();
-        if (this.#store.mayBeAhead) this.#store.flush().catch((error) => this.#fail(error));
+        if (this.#store.mayBeAhead) this.flush().catch((error) => this.#fail(error));
         const attempt = ++this.#attempt;
         this.room.sync({ channels: [this.channel] }).then(
             () => attempt === this.#attempt && this.#setSynced(true),

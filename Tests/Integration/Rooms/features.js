@@ -11,14 +11,19 @@ const moved = (items, from, to) => (items.splice(to, 0, ...items.splice(from, 1)
 const DEFAULTS = {
     "??=": (parent, key, value) => (parent[key] ??= value),
     "||": (parent, key, value) => (parent[key] = parent[key] || value),
+    null: (parent, key, value) => ((parent[key] ??= null), (parent[key] ??= value)),
     in: (parent, key, value) => key in parent || (parent[key] = value),
     spread: (parent, key, value) => Object.assign(parent, { [key]: value, ...parent }),
 };
 
-/** Each returns `get` and `put` for one value, which it gives a default. With `isPlain`, the page simply assigns it. */
+/**
+ * Each returns `get` and `put` for one value, which it gives a default. With `isPlain`, the page simply assigns it.
+ * With `isLazy`, it stores nothing before the user's first change.
+ */
 const STYLES = {
-    async observe({ library, map, key, nesting, idiom, isPlain }, initial) {
+    async observe({ library, map, key, nesting, idiom, isPlain, isLazy }, initial) {
         const state = await library.observe(map);
+        if (isLazy) return { isLive: true, get: () => state[key] ?? initial, put: (next) => void (state[key] = next) };
         const provide = isPlain ? (parent, name, value) => (parent[name] = value) : DEFAULTS[idiom];
         if (nesting === "flat") provide(state, key, initial);
         else provide(state, key, nesting === "whole" ? { inner: initial } : {});
@@ -26,15 +31,17 @@ const STYLES = {
         const [parent, name] = nesting === "flat" ? [state, key] : [state[key], "inner"];
         return { isLive: true, get: () => parent[name], put: (value) => void (parent[name] = value) };
     },
-    async chain({ library, map, key, nesting, isPlain }, initial) {
+    async chain({ library, map, key, nesting, isPlain, isLazy }, initial) {
         const outer = library.chain(map).get(key);
         const node = nesting === "flat" ? outer : outer.get("inner");
+        if (isLazy) return { get: async () => (await node.val()) ?? initial, put: (next) => node.put(next) };
         const [target, value] = nesting === "whole" ? [outer, { inner: initial }] : [node, initial];
         if (isPlain || !(await target.exists())) await target.put(value);
         return { node, get: () => node.val(), put: (next) => node.put(next) };
     },
-    async map({ map, key, isPlain }, initial) {
+    async map({ map, key, isPlain, isLazy }, initial) {
         await map.ready;
+        if (isLazy) return { isLive: true, get: () => map.get(key) ?? initial, put: (next) => map.set(key, next) };
         if (isPlain || !map.has(key)) await map.set(key, initial);
         return { get: () => map.get(key), put: (value) => map.set(key, value) };
     },
@@ -79,6 +86,17 @@ const KINDS = {
             move: ({ index }, to) => saver(place)((items) => moved([...items], index, to)),
             clear: () => place.put([]),
             ...(place.isLive && !page.savesWhole ? inPlace : {}),
+        };
+    },
+
+    /** An array of a fixed length, whose elements are known by their places. */
+    async board(page) {
+        const names = ["leftx", "middlex", "rightx"];
+        const place = await STYLES[page.style](page, Array(names.length).fill(page.blank));
+        const toItem = (note, index) => ({ name: names[index], note: note || `${names[index]}0` });
+        return {
+            read: async () => (await place.get()).map(toItem),
+            edit: ({ index }, note) => saver(place)((squares) => [...squares].fill(note, index, index + 1)),
         };
     },
 
@@ -173,7 +191,7 @@ const KINDS = {
 
 export function drawFeature(draw, key) {
     const kind = draw.pick([...Object.keys(KINDS), "array", "object", "object"]);
-    const hasDefault = ["setting", "array", "object"].includes(kind);
+    const hasDefault = ["setting", "array", "board", "object"].includes(kind);
     const style = hasDefault ? draw.pick([...Object.keys(STYLES), "observe", "observe"]) : undefined;
     const choices = {
         style,
@@ -183,19 +201,24 @@ export function drawFeature(draw, key) {
         samples: draw.pick([[], [SAMPLE]]),
         savesWhole: draw.below(2) === 0,
         beginsPlain: draw.below(3) === 0,
+        blank: draw.pick([null, 0, ""]),
     };
-    const isOneValue = ["setting", "array"].includes(kind) || ["map", "react"].includes(style);
+    const mayBeLazy = ["array", "object"].includes(kind) && draw.below(3) === 0;
+    if (mayBeLazy) Object.assign(choices, { mayBeLazy, nesting: "flat", samples: [], savesWhole: true });
+    const isOneValue = ["setting", "array", "board"].includes(kind) || ["map", "react"].includes(style);
     return {
         key,
         kind,
         isOneValue,
         isInState: choices.isInState,
-        samples: hasDefault ? choices.samples : [],
+        beginsPlain: hasDefault && choices.beginsPlain && style !== "react",
+        samples: hasDefault && kind !== "board" ? choices.samples : [],
         title: hasDefault ? `${kind} ${JSON.stringify(choices)}` : kind,
         open({ library, room, isOlder }, isFirstEver) {
             const map = choices.isInState ? room.state : room.channel("doc").map("app");
             const isPlain = isFirstEver && choices.beginsPlain;
-            return KINDS[kind]({ ...choices, library, room, map, key, draw, isOlder, isOneValue, isPlain });
+            const isLazy = mayBeLazy && !isPlain && !isOlder && draw.below(3) > 0;
+            return KINDS[kind]({ ...choices, library, room, map, key, draw, isOlder, isOneValue, isPlain, isLazy });
         },
     };
 }

@@ -50,8 +50,8 @@ class Visits {
         try {
             room.on("conflict", ({ path, lost, isDefault }) => {
                 const intentions = this.intentions[path.join().match(/f(\d)/)[1]];
-                intentions.hasConflict ||= !isDefault;
-                for (const word of JSON.stringify(lost).split(/\W+/)) intentions.reported.add(word);
+                // As in the manual, the page ignores what is called a default.
+                if (!isDefault) intentions.noteConflict(lost);
             });
         } catch {
             // An earlier library has no such event.

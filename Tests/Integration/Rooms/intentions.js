@@ -33,6 +33,13 @@ export class Intentions {
         device.known.add(this.#acts.at(-1));
     }
 
+    noteConflict(lost) {
+        const words = JSON.stringify(lost).split(/\W+/);
+        for (const word of words) this.reported.add(word);
+        // If no other page has made this default, it may as well be what a user has entered.
+        this.hasConflict ||= !this.feature.beginsPlain || words.some((word) => /[a-z]\d/.test(word));
+    }
+
     /** An older tab has no event, so a write can lose unreported if that is where it first meets a concurrent one. */
     noteMeeting(older, peer) {
         const onlyAt = (one, other) => this.#acts.filter((act) => one.known.has(act) && !other.known.has(act));
@@ -95,7 +102,10 @@ export class Intentions {
             // Each device makes a sample of its own, and cannot remove that of the first user before it has met it.
             // An older tab that does not show the value writes the sample anew.
             const knowsSample = act.past.has(this.#acts[0]) && !this.#acts.slice(1).some((other) => other.isBlind);
-            const isBinding = (word) => knowsSample || !wordsOf([SAMPLE]).includes(word);
+            // A sample that the first page has simply assigned is unknown as a default, so the next one's is kept.
+            const madeDefault = (own) => own !== this.#acts[0] && own.verb === "open" && own.past.size === 0;
+            const isKnown = !this.feature.beginsPlain || [...act.past].some(madeDefault);
+            const isBinding = (word) => (knowsSample && isKnown) || !wordsOf([SAMPLE]).includes(word);
             for (const word of act.removed.filter(isBinding))
                 assert.ok(!shown.includes(word), `returned: ${word} was removed`);
         }

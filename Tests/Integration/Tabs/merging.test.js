@@ -129,6 +129,47 @@ export const tests = {
         assert.deepEqual([copy(hers), copy(his), conflicts], [expected, expected, []]);
     },
 
+    async "places, blank defaults and first inputs merge alike whoever was first"(t) {
+        const { docs, conflicts, meet, observe } = await devices(t);
+        const tally = (index, count) => (s) => ((s.v ??= [0, 0, 0]), (s.v[index] += count));
+        const grid = (index, mark) => (s) => ((s.v ??= [["-", "-"], ["-", "-"]]), (s.v[0][index] = mark));
+        const rename = (index, name) => (s) => ((s.v ??= ["one", "two"]), (s.v[index] = name));
+        const add = (...items) => (s) => items.forEach((item) => (s.v = [...(s.v ?? []), item]));
+        const start = (s) => ((s.v ??= null), (s.v ??= { moves: [] }));
+        // What two devices do, the result, and the value that is reported as more than a default.
+        const cases = [
+            [tally(0, 5), tally(1, 1), [5, 1, 0]],
+            [(s) => (s.v = [5, 0, 0, 2]), tally(1, 1), [5, 1, 0, 2]],
+            [grid(0, "X"), grid(1, "O"), [["X", "O"], ["-", "-"]]],
+            [rename(0, "Ada"), rename(1, "Bob"), ["Ada", "Bob"]],
+            [(s) => (s.v ??= []), (s) => (s.v ??= ["milk", "bread"]), ["milk", "bread"]],
+            [(s) => ((s.v ??= []), s.v.push(5)), (s) => (s.v ??= [5, 5]), [5, 5, 5]],
+            [(s) => ((s.v ??= [null, null]), (s.v[1] = "O")), (s) => (s.v ??= ["X", null]), ["X", "O"]],
+            [(s) => (s.v ??= {}), (s) => (s.v ??= { a: 1, b: 2 }), { a: 1, b: 2 }],
+            [(s) => (s.v ??= ""), (s) => (s.v ??= "text"), "text"],
+            [(s) => (s.v = ["milk"]), add("eggs"), ["milk", "eggs"]],
+            [(s) => (s.v = ["milk"]), add("eggs", "tea"), ["milk", "eggs", "tea"]],
+            [(s) => (s.v = { a: 1 }), (s) => (s.v = { ...s.v, b: { c: 2 } }), { a: 1, b: { c: 2 } }],
+            [(s) => (s.v = 41), (s) => (s.v = (s.v ?? 0) + 1), 41, 1],
+            [(s) => (s.v = ["Ada", "Bob"]), (s) => (s.v ??= ["one", "two"]), ["Ada", "Bob"], ["one", "two"]],
+            [(s) => ((s.v ??= ["sample"]), s.v.pop()), (s) => (s.v ??= ["sample"]), []],
+            [(s) => (s.v = { moves: ["e4"] }), start, { moves: ["e4"] }],
+            [(s) => (start(s), s.v.moves.push("e4")), (s) => (s.v ??= null), { moves: ["e4"] }],
+        ].flatMap(([one, other, ...results]) => [[one, other, ...results], [other, one, ...results]]);
+        const states = [];
+        for (const [side, doc] of docs.entries()) {
+            states.push(await Promise.all(cases.map((_, number) => observe(doc.map(`${number}`)))));
+            cases.forEach((acts, number) => acts[side](states[side][number]));
+            await sleep(5);
+        }
+        await meet();
+        for (const [number, [, , value, lost]] of cases.entries()) {
+            const event = conflicts.find(({ path, isDefault }) => path[0] === `${number}` && !isDefault);
+            const found = [number, ...states.map((all) => copy(all[number].v)), event?.lost];
+            assert.deepEqual(found, [number, value, value, lost]);
+        }
+    },
+
     async "defaults have the size limits of other values"(t) {
         const { rooms, meet, observe } = await devices(t);
         const [{ state }, key, large] = [rooms[0], "k".repeat(509), "v".repeat(24 * 1024)];

@@ -76,7 +76,6 @@ async function runStory(t, seed) {
         () => Promise.all(users.map((user) => (type(user, 2), user.provider.compact()))),
         async (user) => {
             type(user, 3);
-            if (!user.provider.connected) user.provider.destroy();
             const before = Y.encodeStateAsUpdate(user.doc);
             await user.reload();
             await until(() => users.every(({ room }) => !room.peer(user.room.id)));
@@ -106,6 +105,20 @@ async function runStories(t, range) {
 
 export const tests = {
     "generated users who edit, compact, part and reload end with what plain Yjs has": (t) => runStories(t, "1..2"),
+
+    async "the edits of a disconnected provider survive a reload, and reach no peer before"(t) {
+        const [user, peer] = [await startUser(t), await startUser(t)];
+        await user.meet(peer);
+        user.text.insert(0, "shared");
+        user.provider.disconnect();
+        user.text.insert(6, " draft");
+        assert.deepEqual(await user.room.sync({ peers: 1 }), [peer.room.id]);
+        assert.equal(peer.text.toString(), "shared");
+        await user.reload();
+        assert.equal(user.text.toString(), "shared draft");
+        await user.meet(peer);
+        await peer.shows("shared draft");
+    },
 
     async "compaction bounds the list, leaves a large update alone, and drops it once it is deleted"(t) {
         const user = await startUser(t);
