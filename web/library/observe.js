@@ -2,7 +2,7 @@ import { checkArgument } from "./errors.js";
 import { Guess } from "./guesses.js";
 import { field } from "./merge.js";
 import { isContainer, Mirror, visit } from "./mirror.js";
-import { Recent } from "./recent.js";
+import { Reads } from "./recent.js";
 import { assignments, read } from "./tree.js";
 import { UnobservedValues } from "./unobserved.js";
 import { define, encodeValue, isPlainObject } from "./values.js";
@@ -39,10 +39,11 @@ export async function observe(map) {
     let missed;
     /**
      * For each object: the fields that the program has just looked for in vain, and how it has read all of them.
-     * @type {Recent<object, { absent: Set<string>, source?: import("./tree.js").Manner["source"] }>}
+     * @type {Reads<object, { absent: Set<string>, source?: import("./tree.js").Manner["source"] }>}
      */
-    let reads = new Recent();
-    const readsOf = (/** @type {object} */ target) => reads.get(target) ?? reads.note(target, { absent: new Set() });
+    const reads = new Reads();
+    const readsOf = (/** @type {object} */ target) =>
+        reads.current.get(target) ?? reads.current.note(target, { absent: new Set() });
 
     /** @type {(target: any, name: string | symbol) => any} */
     function lookUp(target, name) {
@@ -55,14 +56,15 @@ export async function observe(map) {
     /** @type {(target: any, name: string, value: Value) => import("./tree.js").Manner} */
     function mannerOf(target, name, value) {
         const [{ absent, source }, former] = [readsOf(target), field(target, name)];
+        const isMissed = missed?.target === target && missed?.name === name;
         // One missing field, such as `isInitialised`, may stand for several.
-        const isGuess = absent.size > 0 || source === "copied";
+        const isGuess = former === null ? isMissed : absent.size > 0 || source === "copied";
         if (isContainer(value)) absent.delete(name);
         if (!isPlainObject(former)) return { isGuess, source: "read" };
         const keepsObject = Object.entries(former).some(
             ([key, inner]) => isContainer(inner) && inner === field(value, key),
         );
-        return { source: keepsObject ? "copied" : reads.get(former)?.source };
+        return { source: keepsObject ? "copied" : reads.current.get(former)?.source };
     }
 
     /** @type {(value: object, target: any, name: string | symbol) => void} */
@@ -113,8 +115,6 @@ export async function observe(map) {
             Object.assign(values, assignments(map, prefix, mirror.storedValue(prefix).value, manner));
         // What cannot be stored throws at the assignment.
         for (const leaf of Object.values(values)) if (leaf !== undefined && !(leaf instanceof Guess)) encodeValue(leaf);
-        const earlierReads = reads;
-        reads = new Recent();
         // Watchers run afterwards, so only this write changes the map, and the rest of the mirror stays current.
         changeTogether(() => {
             const before = changeCount;
@@ -124,8 +124,6 @@ export async function observe(map) {
             for (const prefix of prefixes) mirror.updateAt(prefix, read(map, prefix));
             mirroredCount = changeCount;
         });
-        // What they have read says nothing about the program's next assignment.
-        reads = earlierReads;
         return result;
     }
 

@@ -3,10 +3,22 @@
 // A guessed object stands for whichever object its key turns out to have. Each field that is written into it has a
 // claim, by which it moves into that object's generation. Whoever replaces an object removes the guesses that it has
 // seen, which ends their claims.
-import { generationOf, ID, isGeneration, MARK, stepsOf } from "./generations.js";
-import { areSameDefault, combine, isFlag, isMark, leadersOf, lineagesOf, parseKey } from "./guesses.js";
+import { generationOf, ID, isGeneration, objectValue, stepsOf } from "./generations.js";
+import {
+    areSameDefault,
+    combine,
+    isFlag,
+    isMark,
+    leadersOf,
+    lineagesOf,
+    mayBeInput,
+    parseKey,
+    rankOf,
+    SINGLE,
+    WRITTEN,
+} from "./guesses.js";
 import { isSame } from "./merge.js";
-import { areEqual, decodeValue, encodeValue, isPlainObject } from "./values.js";
+import { areEqual, decodeValue, isPlainObject } from "./values.js";
 
 /** @typedef {import("./guesses.js").Entry} Entry */
 /** @typedef {import("./guesses.js").Lineage} Lineage */
@@ -15,11 +27,15 @@ import { areEqual, decodeValue, encodeValue, isPlainObject } from "./values.js";
  * All that is known of one key.
  * @typedef {object} Slot
  * @property {Entry[]} entries
+ * @property {Uint8Array} [bytes] What they amount to.
  * @property {Entry} [plain] The value that is no guess.
  * @property {Lineage[]} values The guesses of a value that count.
  * @property {Lineage[]} leaders Those of `values`, or else of the guessed objects, whose default counts.
  * @property {Lineage[]} rivals The leaders here and above.
  * @property {string[]} objects The stamps of all guessed objects.
+ * @property {string[]} inputs The stamps of the guesses that are kept, because a user may have entered them.
+ * @property {string[]} samples Those here and above of which another device has made the same.
+ * @property {boolean} isPlaceholder Whether its value is only the default `null`.
  * @property {string} [guessed] The leading one, if the key has nothing else.
  * @property {boolean} isRevived Whether an earlier version has reopened the first generation of a cleared guess.
  * @property {string} [generation] That of its fields; `undefined` if it can have none.
@@ -55,6 +71,21 @@ export class Resolver {
     /** @type {Map<string, Slot>} */
     slots = new Map();
     hasGuesses = false;
+    /**
+     * The slots that have a value with guesses.
+     * @type {Map<string, Slot>}
+     */
+    uncopied = new Map();
+    /**
+     * The keys whose plain value is a copy.
+     * @type {Set<string>}
+     */
+    copies = new Set();
+    /**
+     * Those that have changed since their reader has cleared this.
+     * @type {Set<string>}
+     */
+    newCopies = new Set();
     #root = newPlace("");
     /** @type {Set<Place>} */
     #changed = new Set();
@@ -73,7 +104,7 @@ export class Resolver {
             if (entry) entries.set(stored, entry);
             else entries.delete(stored);
         }
-        this.hasGuesses ||= parsed.stamp !== "";
+        this.hasGuesses ||= parsed.stamp !== "" && !["copy", "known"].includes(parsed.kind);
         this.#changed.add(place);
     }
 
@@ -161,12 +192,16 @@ export class Resolver {
             if (entry.kind === "deletion") place.results.set(entry.stored, entry.bytes);
             if (!groups.get(key)?.entries.push(entry)) groups.set(key, { entries: [entry], parent, end });
         }
-        for (const key of place.keys) this.slots.delete(key);
+        for (const key of place.keys) for (const index of [this.slots, this.uncopied, this.copies]) index.delete(key);
         place.keys = [...groups.keys()];
         for (const [key, { entries, parent, end }] of groups) {
             const shown = entries.filter(({ fate }) => fate === "shown");
             for (const entry of shown) entry.wasShown = true;
-            this.slots.set(key, resolveSlot(key, entries, parent, place.results));
+            const slot = resolveSlot(key, entries, parent, place.results);
+            this.slots.set(key, slot);
+            if (end === Infinity && slot.values.length > 0) this.uncopied.set(key, slot);
+            if (slot.plain && rankOf(entries, slot.plain.bytes) < WRITTEN)
+                for (const index of [this.copies, this.newCopies]) index.add(key);
             if (end < Infinity) for (const entry of entries) entry.fate &&= "lost";
             for (const entry of shown) if (entry.fate === "lost") losses.push({ entry, depth: end });
         }
@@ -178,36 +213,63 @@ function resolveSlot(key, entries, parent, results) {
     /** @type {(kind: string, origin?: string) => Entry | undefined} */
     const find = (kind, origin = key) => entries.find((entry) => entry.kind === kind && entry.key === origin);
     const origins = entries.filter(({ kind }) => kind === "value").map((entry) => entry.key);
-    const plain = find("value") ?? find("value", origins.sort()[0]);
-    const [id, deletion] = [find("id") ?? find("id", plain?.key), find("deletion")];
+    const stored = find("value") ?? find("value", origins.sort()[0]);
+    const [id, deletion] = [find("id") ?? find("id", stored?.key), find("deletion")];
+    const isDefault = stored !== undefined && rankOf(entries, stored.bytes) === 0;
 
     const all = lineagesOf(entries);
     const objects = all.filter(({ guess }) => guess && isFlag(guess.bytes));
+    const plain = isDefault && objects.length > 0 && isNull(stored) ? undefined : stored;
+    const isInput = (/** @type {Lineage} */ lineage, { stamp } = lineage) =>
+        (parent?.objects.includes(stamp)
+            ? parent.inputs.includes(stamp)
+            : stamp.endsWith(SINGLE) || !objects.includes(lineage)) && mayBeInput(stamp, entries);
+    const inputs = all.filter((lineage) => isInput(lineage)).map(({ stamp }) => stamp);
     // A part of a default counts only with the whole, unless it was edited.
     const counts = (/** @type {Lineage} */ { stamp, isEdited }) =>
-        isEdited || !parent?.objects.includes(stamp) || parent.leaders.some((leader) => leader.stamp === stamp);
-    const values = all.filter(counts).filter(({ guess, edit }) => !isFlag((edit ?? guess)?.bytes ?? new Uint8Array()));
+        isEdited ||
+        inputs.includes(stamp) ||
+        !parent?.objects.includes(stamp) ||
+        parent.leaders.some((leader) => leader.stamp === stamp);
+    /** @param {Lineage} lineage */
+    const yieldsToObject = ({ stamp, guess, edit }) =>
+        !edit &&
+        objects.some((object) => counts(object) && (object.isEdited || object.stamp < stamp || isNull(guess)));
+    const values = all
+        .filter((lineage) => counts(lineage) && !yieldsToObject(lineage))
+        .filter(({ guess, edit }) => !isFlag((edit ?? guess)?.bytes ?? new Uint8Array()));
     // Earlier versions store `{}` when they write into a guessed object, which does not make it another.
     const isOpened = objects.length > 0 && plain && !id && isSame(decodeValue(plain.bytes), {});
     const candidates = objects.filter((lineage) => counts(lineage) && (!plain || (isOpened && lineage.key === key)));
-    const leaders = leadersOf(!plain && values.length > 0 ? values : candidates);
+    const isKnown = (/** @type {Lineage} */ { stamp }) =>
+        entries.some((entry) => entry.kind === "known" && areSameDefault(entry.stamp, stamp));
+    const leaders = leadersOf(!plain && values.length > 0 ? values : candidates).filter(
+        (leader, index) => index === 0 || !isKnown(leader),
+    );
     const top = plain ?? leaders[0]?.edit ?? leaders[0]?.guess;
     const guessed = plain || values.length > 0 ? undefined : top?.stamp;
 
+    const samples = all
+        .map(({ stamp }) => stamp)
+        .filter((stamp) => entries.some((other) => other.stamp !== stamp && areSameDefault(other.stamp, stamp)))
+        .concat(parent?.samples ?? []);
     const rivals = [...leaders, ...(parent?.rivals ?? [])];
     for (const entry of entries) {
         const { kind, stamp, bytes } = entry;
+        // An edit that was left out of a copy has lost for good.
+        if (kind === "edit" && entry.fate === "lost" && !all.some((lineage) => lineage.stamp === stamp)) continue;
         const isOtherDefault =
             kind === "guess" &&
             !rivals.some((rival) => areSameDefault(rival.stamp, stamp)) &&
             !all.some((lineage) => lineage.stamp === stamp && lineage.edit);
         const differs = (kind === "value" || isOtherDefault) && !(top && areEqual(top.bytes, bytes));
+        entry.isSample = kind === "guess" && samples.includes(stamp);
         entry.fate = entry === top ? "shown" : differs ? "lost" : undefined;
     }
 
     const [repeated, next] = [id, deletion].map((entry) => entry && decodeValue(entry.bytes));
     const first = [repeated, next].find(isGeneration);
-    const bytes = guessed ? encodeValue(first ? { [MARK]: first } : {}) : top && combine(top, values, leaders);
+    const bytes = guessed ? objectValue(first) : top && combine(top, values, leaders, inputs, isDefault);
     if (bytes) results.set(key, bytes);
     if (id) results.set(`${key}/${ID}`, id.bytes);
     const own = bytes && (id || deletion || isMark(bytes)) ? decodeValue(bytes) : undefined;
@@ -215,5 +277,12 @@ function resolveSlot(key, entries, parent, results) {
     if (top && id && !isPlainObject(own)) top.fate = "lost";
     const generation = generationOf(own, repeated) || (deletion && !isPlainObject(own) ? undefined : "");
     const [stamps, isRevived] = [objects.map(({ stamp }) => stamp), Boolean(isOpened && deletion)];
-    return { entries, plain, values, leaders, rivals, objects: stamps, guessed, generation, isRevived };
+    const isPlaceholder = top?.kind === "guess" && isNull(top);
+    const guesses = { values, leaders, rivals, objects: stamps, inputs, samples, guessed };
+    return { entries, bytes, plain, ...guesses, generation, isRevived, isPlaceholder };
+}
+
+/** @param {Entry | undefined} entry */
+function isNull(entry) {
+    return entry?.bytes.length === "null".length && decodeValue(entry.bytes) === null;
 }

@@ -50,8 +50,8 @@ class Visits {
         try {
             room.on("conflict", ({ path, lost, isDefault }) => {
                 const intentions = this.intentions[path.join().match(/f(\d)/)[1]];
-                intentions.hasConflict ||= !isDefault;
-                for (const word of JSON.stringify(lost).split(/\W+/)) intentions.reported.add(word);
+                // As in the manual, the page ignores what is called a default.
+                if (!isDefault) intentions.noteConflict(lost);
             });
         } catch {
             // An earlier library has no such event.
@@ -145,7 +145,7 @@ class Visits {
         const record = (act) => {
             this.log.push({ number, text: `${device.name} ${verb} ${act.written?.at(-1) ?? name}` });
             this.platform.note(verb);
-            intentions.note(device, { verb, name, ...act });
+            intentions.note(device, { verb, name, saw: wordsOf(items), ...act });
         };
         // A page closes the dialog of an item that it removes or replaces itself.
         if (verb === "replace" || (verb === "remove" && device.dialogs[number]?.name === name))
