@@ -119,8 +119,8 @@ cluster_tests='^ClusterTests\.'
 # at once, each would wait for the pool as long as all take, and could time out.
 run_node_tests() { SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH=6 run_tests --filter "$@"; }
 
-# These change users, trace processes, use multicast, measure the page cache, or block a thread of the pool.
-real_machine_tests='HostileDiskTests|NodeFailureTests/permission|RenamedFileTests|DiscoveryTests|SearchTests'
+# These change users, trace processes, use multicast, measure the page cache or a disk, or block a thread of the pool.
+real_machine_tests='HostileDiskTests|NodeFailureTests/(permission|full|nearlyFull)|RenamedFileTests|DiscoveryTests|SearchTests'
 real_machine_tests+='|FileDirectoryTests|ControlGuardTests/tokens'
 
 # Runs tests of nodes on a virtual host, where no load makes a timer expire. MESH_TEST_SEEDS=1..20 tries more schedules.

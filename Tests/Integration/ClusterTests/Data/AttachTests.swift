@@ -40,7 +40,7 @@ struct AttachTests {
         for database in databases { #expect(try rows(database, red) == red) }
     }
 
-    @Test("A new database starts from a large snapshot, and only attached nodes store the channel")
+    @Test("A new database starts from a large snapshot, and a node without a database keeps a copy")
     func late() throws {
         let nodes = try NodeProcesses(["a", "b", "c"])
         for name in nodes.names { while nodes.leads(name) == nil { usleep(20_000) } }
@@ -60,7 +60,7 @@ struct AttachTests {
         let channels = try nodes.names.map {
             try MeshCommand.run(["channel", "read", $0], folder: nodes.folder).output
         }
-        #expect(channels == ["tables/app\n", "tables/app\n", ""])
+        #expect(channels == ["tables/app\n", "tables/app\n", "tables/app\n"])
     }
 
     @Test("A table that cannot be shared is refused with the reason, and nothing changes")
