@@ -5,8 +5,8 @@
     const CACHE = `mesh ${worker.registration.scope}`;
     /** The requests whose answers are stored, beside `.wasm` files and those that a page names. */
     const DESTINATIONS = ["document", "iframe", "script", "worker", "style", "font", "image", "manifest"];
-    /** How many milliseconds a stored page waits for a network that does not answer; a guess at a user's patience. */
-    const PATIENCE = 4000;
+    /** How many milliseconds a stored page waits for a network that does not answer; a guess. */
+    const TIMEOUT = 4000;
     /** Whether the last page came from the cache. Its files then do too, so that they are of the same version. */
     let prefersCache = false;
 
@@ -42,7 +42,7 @@
         if (stored && prefersCache && !isPage) return stored;
 
         const answers = [fetch(event.request)];
-        if (stored && isPage) answers.push(new Promise((resolve) => setTimeout(resolve, PATIENCE, Response.error())));
+        if (stored && isPage) answers.push(new Promise((resolve) => setTimeout(resolve, TIMEOUT, Response.error())));
         const response = await Promise.race(answers).catch(() => Response.error());
         // A proxy answers with 5xx for a server that is down.
         const hasFailed = response.type === "error" || response.status >= 500;

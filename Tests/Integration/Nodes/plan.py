@@ -185,7 +185,7 @@ def ambush(rng: random.Random, plan: Plan) -> list[Step]:
         # Enough data that the refill takes seconds.
         plan |= {"quota": 1 << 20, "bandwidth": 256, "kinds": ["dht"], "options": [], "max_peers": rng.choice([0, 4])}
     elif action == "stop-failing":
-        # Late enough for the steps before it.
+        # Late enough for the steps before it. A clock jumps by at most 1,000 hours.
         fault = f"at 7s {rng.choice(['failed fsync', 'disk full'])} on n{rng.randint(1, plan['size'])} for 3s"
         plan |= {"timeline": [*plan["timeline"], fault], "rounds": 0}
         if "learners" in plan["options"]:
@@ -286,8 +286,8 @@ def unheard(rng: random.Random, plan: Plan) -> list[Step]:
 def absence(rng: random.Random, plan: Plan) -> list[Step]:
     """A member is away for less or more than the ten days for which the gossip state remembers a deletion."""
     plan["bulk"] = {"gossip": 6, rng.choice(["store", "dht", "vault"]): 4}
-    # Late enough for the steps before it.
-    plan["leap"] = {"at": 12 + 10 * plan["old"], "days": rng.choice([7, 14, 21, 60])}
+    # Late enough for the steps before it. A clock jumps by at most 1,000 hours.
+    plan["leap"] = {"at": 12 + 10 * plan["old"], "days": rng.choice([7, 14, 21, 40])}
     return careful_steps(rng, "load", "stay-away")
 
 

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from operate import Operator
 
 # Seconds in which a node must notice that it reaches no member.
-STRANDED_PATIENCE = 45
+STRANDED_TIMEOUT = 45
 
 
 def stay_away(operator: "Operator") -> None:
@@ -59,7 +59,7 @@ def replace_peers(operator: "Operator") -> None:
         is_explained = cluster.observe(node) and (node.status["healthy"] or node.has_problem("no-member-reachable"))
         return "" if is_explained else "it is not ready, and does not say why"
 
-    wait(cluster, silence, STRANDED_PATIENCE)
+    wait(cluster, silence, STRANDED_TIMEOUT)
     problems = [problem["kind"] for problem in node.status.get("problems", [])]
     is_linked = not unlinked(cluster)
     record("returned", node=node.name, status=status, is_linked=is_linked, problems=problems)
