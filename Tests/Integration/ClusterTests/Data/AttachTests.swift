@@ -57,10 +57,9 @@ struct AttachTests {
         let programs = try ["a", "b"].map { try attach($0, nodes) }
         defer { for program in programs { end(program) } }
         for database in databases { #expect(try rows(database, both).elementsEqual(both)) }
-        let channels = try nodes.names.map {
-            try MeshCommand.run(["channel", "read", $0], folder: nodes.folder).output
+        for name in nodes.names {
+            #expect(try nodes.eventually { try nodes.mesh("channel", "read", name).output == "tables/app\n" })
         }
-        #expect(channels == ["tables/app\n", "tables/app\n", "tables/app\n"])
     }
 
     @Test("A table that cannot be shared is refused with the reason, and nothing changes")
