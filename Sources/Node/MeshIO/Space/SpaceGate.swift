@@ -132,13 +132,13 @@ package final class SpaceGate: Sendable {
         }
     }
 
-    /// Does the same for a channel; computed edits are judged once they are known.
+    /// Does the same for a channel; computed edits are checked once they are known.
     func admit(_ request: ChannelHost.Request) -> ChannelHost.Request? {
         guard isLimited, case .append(let name, var edits, let others, let deadline) = request.content else {
             return request
         }
         let verdict: Mutex<Result<Int, MeshError>?> = Mutex(nil)
-        let judge: @Sendable ([Channel.EditRequest]) -> MeshError? = { [self] edits in
+        let check: @Sendable ([Channel.EditRequest]) -> MeshError? = { [self] edits in
             guard let byteCount = edits.newByteCount else { return nil }
             let refusal: MeshError? = begin(byteCount)
             verdict.withLock { $0 = refusal.map { .failure($0) } ?? .success(byteCount) }
@@ -146,13 +146,13 @@ package final class SpaceGate: Sendable {
         }
         switch edits {
         case .fixed(let fixed):
-            guard let refusal = judge(fixed) else { break }
+            guard let refusal = check(fixed) else { break }
             request.fail(refusal)
             return nil
         case .computed(let compute):
             edits = .computed { node in
                 let computed: [Channel.EditRequest] = compute(node)
-                return judge(computed) == nil ? computed : []
+                return check(computed) == nil ? computed : []
             }
         case .assignment, .signedAssignment, .checkpoint: return request
         }

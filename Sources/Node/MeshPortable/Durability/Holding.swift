@@ -20,6 +20,8 @@ package struct Holding: Equatable, Sendable {
     package var isHeld: Bool
     /// Whether other members may not learn its id even if it is lost, as with a closed channel.
     package var isSecret: Bool = false
+    /// Whether it was offered to a node that is no replica, which needs it only while it is about to become one.
+    package var isOptional: Bool = false
 
     package init(
         id: Bytes, version: Bytes, label: String = "", replicas: [NodeID], wantedCopies: Int, isHeld: Bool = true

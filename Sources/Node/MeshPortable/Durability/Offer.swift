@@ -7,8 +7,8 @@ package struct Offer: Sendable {
     /// By the raw value of their kind.
     private var lists: [[Holding]] = DataKind.allCases.map { _ in [] }
     /// The open channels of which the asker is no replica yet; only it knows whether it is about to become one.
-    package private(set) var joinable: [Holding] = []
-    /// Takes the place of a kind in the pages of ``joinable``, which earlier releases skip.
+    private var joinable: [Holding] = []
+    /// Takes the place of a kind in the pages of `joinable`, which earlier releases skip.
     private static var joinableTag: UInt8 { 0x80 | DataKind.channels.rawValue }
     /// Whether some kind could not be listed, so that the peer may hold more.
     package var isPartial: Bool = false
@@ -27,18 +27,11 @@ package struct Offer: Sendable {
         let isForAll: Bool = (kind == .store || kind == .gossip) && view.leader == view.own
         let isWanted: Bool = isForAll && !view.outsiders.contains(asker)
         lists[Int(kind.rawValue)] += holdings.filter { $0.isHeld && (isWanted || $0.replicas.contains(asker)) }
-        guard kind == .channels else { return }
-        joinable = holdings.filter { $0.isHeld && !$0.isSecret && !$0.replicas.contains(asker) }
-    }
-
-    /// Makes those of ``joinable`` part of the offer that the asker has joined or will join.
-    package mutating func accept(_ flags: [Bool]) {
         #if MUTANTS
         if RuntimeMutant.readyBeforeFirstCopy.isEnabled { return }
         #endif
-        for (holding, isExpected) in zip(exchange(&joinable, with: []), flags) where isExpected {
-            lists[Int(DataKind.channels.rawValue)].append(holding)
-        }
+        guard kind == .channels else { return }
+        joinable = holdings.filter { $0.isHeld && !$0.isSecret && !$0.replicas.contains(asker) }
     }
 
     package var items: [Bytes] {
@@ -53,7 +46,7 @@ package struct Offer: Sendable {
         return items
     }
 
-    package init?(items: [Bytes]?) {
+    init?(items: [Bytes]?) {
         guard let items, var reader = items.first.map({ WireReader($0) }), let run = try? reader.number() else {
             return nil
         }
@@ -62,11 +55,12 @@ package struct Offer: Sendable {
         for item in items.dropFirst() {
             reader = WireReader(item)
             // A later release may have more kinds.
-            guard let tag = try? reader.byte(), tag == Self.joinableTag || DataKind(rawValue: tag) != nil else {
-                continue
-            }
-            guard let holdings = try? Holding.list(in: &reader) else { return nil }
-            if tag == Self.joinableTag { joinable += holdings } else { lists[Int(tag)] += holdings }
+            let tag: UInt8? = try? reader.byte()
+            let isJoinable: Bool = tag == Self.joinableTag
+            guard let kind = isJoinable ? .channels : tag.flatMap({ DataKind(rawValue: $0) }) else { continue }
+            guard var holdings = try? Holding.list(in: &reader) else { return nil }
+            for index in holdings.indices { holdings[index].isOptional = isJoinable }
+            lists[Int(kind.rawValue)] += holdings
         }
     }
 }

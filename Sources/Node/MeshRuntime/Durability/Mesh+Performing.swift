@@ -33,9 +33,9 @@ extension Mesh {
                 return .failure("\(error)")
             }
         case .check(let kind, let holdings, offeredBy: let peer):
-            return (try? await data(of: kind).confirm(holdings, of: peer)).map { .flags($0) } ?? .failure("")
+            return (try? await check(holdings, of: kind, offeredBy: peer)).map { .flags($0) } ?? .failure("")
         case .ask(let node, let query): return await ask(node, query, timeout: query.timeout)
-        case .askForOffer(let node, let timeout): return await offer(of: node, timeout: timeout)
+        case .askForOffer(let node, let timeout): return await ask(node, .offers, timeout: timeout)
         case .finishRefill: if let folder = configuration.folder { RefillMarker(in: folder).remove() }
         case .send(let kind, let holdings, to: let peer): await data(of: kind).send(holdings, to: peer)
         case .fetch(let kind, let holdings, from: let peer): await data(of: kind).fetch(holdings, from: peer)
@@ -69,17 +69,15 @@ extension Mesh {
         return .items(items)
     }
 
-    /// Asks what a peer holds for this node, including the channels of which this node is only becoming a replica.
-    private func offer(of peer: NodeID, timeout: Interval) async -> DataResult {
-        let result: DataResult = await ask(peer, .offers, timeout: timeout)
-        guard case .items(let items) = result, var offer = Offer(items: items), !offer.joinable.isEmpty else {
-            return result
-        }
-        let names: [Bytes] = offer.joinable.map(\.id)
-        let flags: [Bool]? = try? await Self.awaitReply { channels.post(.expects(names, from: peer, $0)) }
-        guard let flags else { return .failure("") }
-        offer.accept(flags)
-        return .items(offer.items)
+    /// Returns for each offered holding whether this node has it, or has no need of it.
+    private func check(_ holdings: [Holding], of kind: DataKind, offeredBy peer: NodeID) async throws(MeshError)
+        -> [Bool]
+    {
+        let held: [Bool] = try await data(of: kind).confirm(holdings, of: peer)
+        guard holdings.contains(where: \.isOptional) else { return held }
+        let names: [Bytes] = holdings.map(\.id)
+        let expected: [Bool] = try await Self.awaitReply { channels.post(.expects(names, from: peer, $0)) }
+        return holdings.indices.map { held[$0] || holdings[$0].isOptional && !expected[$0] }
     }
 
     /// Returns what the gossip state has of a node's last audit; `nil` if there is no such state.
