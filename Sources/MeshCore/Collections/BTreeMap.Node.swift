@@ -24,6 +24,8 @@ extension BTreeMap {
 
         @inlinable
         func position(of key: Key) -> (index: Int, isPresent: Bool) {
+            // On wasm32, empty arrays share storage that is aligned to four bytes, and a span of wider elements traps.
+            guard !elements.isEmpty else { return (0, false) }
             // Through a span, the keys are compared without being retained.
             let sorted: Span<Element> = elements.span
             var low: Int = 0
