@@ -185,10 +185,27 @@ extension FileDirectory {
                 guard end > data else { break }
             }
             guard errno == ENXIO, end >= 0 else { continue }
+            end = off_t(startOfZeros(in: file, before: Int64(end)))
             let size = lseek(descriptor, 0, Int32(SEEK_END))
             guard end < size else { continue }
             _ = fallocate(descriptor, Int32(FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE), end, size - end)
         }
+    }
+
+    /// Returns the page boundary from which a file has only zeros up to `end`, such as those that a lane wrote ahead.
+    private func startOfZeros(in file: Storage.File, before end: Int64) -> Int64 {
+        let page: Int64 = 4_096
+        var start: Int64 = end
+        while start > 0 {
+            let offset: Int64 = max(0, (start / page - 16) * page)
+            let count: Int = Int(start - offset)
+            guard let bytes = try? read(file, at: offset, count: count), bytes.count == count else { break }
+            if let last = bytes.lastIndex(where: { $0 != 0 }) {
+                return min(start, offset + (Int64(last) / page + 1) * page)
+            }
+            start = offset
+        }
+        return start
     }
 
     /// Syncs every file of the log and drops it from the page cache, so that later reads come from the disk.

@@ -61,6 +61,22 @@ struct FileDirectoryTests {
         #expect(driver.report.logRecords == 2 && driver.log.stable.raft.term == Raft.Term(3))
     }
 
+    @Test("A restart leaves no unused space allocated in the segments before it")
+    func restarts() throws {
+        let folder = try TemporaryFolder()
+        for term: UInt64 in 1...4 {
+            var driver = try LogDriver<MeshNode.Stable>(opening: folder.path)
+            #expect(driver.log.stable.raft.term == Raft.Term(term - 1))
+            driver.append(.raft(.hardState(term: Raft.Term(term), votedFor: nil)), Ticket(1))
+            _ = try driver.commit()
+        }
+        for number: UInt64 in 1...3 {
+            var status = stat()
+            let result = unsafe stat("\(folder.path)/\(Storage.File.segment(number))", &status)
+            #expect(result == 0 && status.st_blocks * 512 <= 128 << 10)
+        }
+    }
+
     @Test("Foreign files are left alone and not listed as part of the log")
     func foreignFiles() throws {
         let folder = try TemporaryFolder()
