@@ -309,7 +309,7 @@ step_alone() { scripts/checks/check-alone; }
 
 step_purity() { scripts/checks/check-purity; }
 
-step_embedded() { scripts/checks/check-embedded --seeds 1; }
+step_embedded() { wait_for wasm && scripts/checks/check-embedded --seeds 1; }
 
 step_marks() { scripts/checks/marks; }
 
@@ -318,6 +318,8 @@ step_deploy() { scripts/checks/check-deploy; }
 step_slurm() { deploy/slurm/try; }
 
 step_bench() {
+    # Both build in the same folder.
+    wait_for packages
     scripts/build/build-nested Benchmarks &&
         scripts/checks/check-usage &&
         .build/release/bench --quick --check Benchmarks/thresholds.txt &&
