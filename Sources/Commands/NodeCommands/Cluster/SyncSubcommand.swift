@@ -62,7 +62,8 @@ enum SyncSubcommand {
         let dataProblems = ["logProblems", "stateProblems"].flatMap { report[$0]?.strings ?? [] }
         for problem in dataProblems { Terminal.error("mesh: \(Mesh.Problem.escaped(problem))") }
         if !isSettled {
-            Terminal.error("mesh: the gossip state is still changing: it has not matched a peer's")
+            Terminal.error(
+                "mesh: the gossip state has not matched a peer's: that does not answer, or it keeps changing")
         }
         for peer in peers { Terminal.print("\(peer) has the same gossip state") }
         guard let channels = report["channels"]?.int else {

@@ -33,11 +33,7 @@ extension ControlHandler {
         do { _ = try await mesh.read("") } catch {
             guard case .switchedOff = error else { throw error }
         }
-        var matched: [NodeID]?
-        do { matched = try await mesh.syncGossip(with: peer) } catch {
-            guard error == .outcomeUnknown else { throw error }
-        }
-        let channels = try await mesh.syncChannels(with: peer)
+        let (matched, channels) = try await compare(mesh, with: peer, without: excused)
         let (lacking, unheard) = try await mesh.syncCopies(
             with: peer, without: excused, fetchesChannels: channels.problems.isEmpty)
         let status = try await mesh.status
@@ -64,6 +60,34 @@ extension ControlHandler {
             "channelsMatched": .count(channels.matchedCount),
             "channelProblems": .list(channels.problems.map { .bytes(Bytes($0)) }),
         ]
+    }
+
+    /// Reconciles the gossip state and the channels.
+    ///
+    /// - Returns: The peers with the same gossip state, or `nil` if one has not matched; and the state of the channels.
+    private static func compare(_ mesh: Mesh, with peer: NodeID?, without excused: [NodeID]) async throws(MeshError)
+        -> (matched: [NodeID]?, channels: Mesh.ChannelSyncReport)
+    {
+        let linked: [NodeID] = try await mesh.inspect { $0.linked.sorted() }
+        // A peer that is frozen keeps its link, and would be waited for among all peers.
+        let asksEach: Bool = peer == nil && linked.contains(where: excused.contains)
+        let targets: [NodeID?] = asksEach ? linked.filter { !excused.contains($0) } : [peer]
+        var matched: [NodeID]? = []
+        var channels: Mesh.ChannelSyncReport = Mesh.ChannelSyncReport()
+        for target in targets {
+            do {
+                let peers: [NodeID] = try await mesh.syncGossip(with: target)
+                matched?.append(contentsOf: peers)
+            } catch {
+                guard error == .outcomeUnknown else { throw error }
+                matched = nil
+            }
+            let report: Mesh.ChannelSyncReport = try await mesh.syncChannels(with: target)
+            channels.channelCount = report.channelCount
+            channels.matchedCount = max(channels.matchedCount, report.matchedCount)
+            channels.problems += report.problems.filter { [known = channels.problems] in !known.contains($0) }
+        }
+        return (matched, channels)
     }
 
     /// The keys of the large gossip values that lack chunks, and have not received them after two seconds.
