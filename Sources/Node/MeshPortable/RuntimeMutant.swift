@@ -110,6 +110,8 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
     case syncUsesOldRefill
     /// A node is ready before it has applied the log of its group.
     case readyBeforeLog
+    /// A node with a new disk is ready before it is a voter again, so that the next new disk leaves no majority.
+    case readyBeforePromotion
     /// A node is ready, or has synced, before it has fetched a channel that it joins by itself.
     case readyBeforeFirstCopy
     /// The disk of a Byzantine voter counts as replaceable, although the voter cannot start without it.

@@ -50,6 +50,8 @@ def generate(seed: int, has_old: bool = False) -> Plan:
         themes = {rollout: 26, outage: 14, approval: 12, busy: 10, archive: 12, unheard: 6, absence: 8}
         themes |= {stranding: 4, shortage: 8}
     theme = rng.choices(list(themes), list(themes.values()))[0]
+    # A draw of its own keeps the plans of the other seeds, among which are those that find the mutants.
+    theme = sprint if is_strain and random.Random(f"sprint {number}").random() < 0.06 else theme
     is_bft = not is_strain and theme not in (crowd, haste, ambush, chore) and rng.random() < 0.18
     size = rng.choices([3, 4, 5, rng.randint(6, 8)], [75 * (theme is not haste), 11, 10, 4 * (theme is mixed)])[0]
     size = rng.randint(9, 14) if theme is crowd else min(max(size, 4), 7) if is_bft else size
@@ -247,6 +249,12 @@ def rollout(rng: random.Random, plan: Plan) -> list[Step]:
     add_bulk(rng, plan, [*kinds, "store", "dht"])
     count = 1 if action == "add-node" else rng.choice([1, 2, 3])
     return careful_steps(rng, "load", "prepare-rollout", *[action] * count)
+
+
+def sprint(rng: random.Random, plan: Plan) -> list[Step]:
+    """The same operator with so little data that a refill takes less time than a change of the voters."""
+    keep_kinds(plan, "store", "dht")
+    return careful_steps(rng, "count-copies", "replace-all-disks")
 
 
 def outage(rng: random.Random, plan: Plan) -> list[Step]:

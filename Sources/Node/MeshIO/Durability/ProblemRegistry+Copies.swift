@@ -23,7 +23,7 @@ extension ProblemRegistry {
         if findings.awaited.isEmpty {
             clear(.waitingForPeers)
         } else {
-            raise(.waitingForPeers, Refill.text(waitingFor: findings.awaited))
+            raise(.waitingForPeers, Refill.text(waitingFor: findings.awaited, isCutOff: findings.isCutOff))
         }
         for kind in DataKind.allCases {
             if let count = findings.short.first(where: { $0.kind == kind }) {
@@ -62,18 +62,25 @@ extension ProblemRegistry {
 extension Refill {
     /// Says why the refill has not finished.
     package var explanation: String {
-        guard awaited.isEmpty else { return Self.text(waitingFor: awaited) }
-        return kinds.isEmpty ? "this node cannot tell yet what its peers hold for it" : fetchingText
+        guard awaited.isEmpty else { return Self.text(waitingFor: awaited, isCutOff: impediment == .cutOff) }
+        let isUndecided: Bool = kinds.isEmpty && impediment != .awaitsPromotion
+        return isUndecided ? "this node cannot tell yet what its peers hold for it" : fetchingText
     }
 
     fileprivate var fetchingText: String {
-        "this node is still fetching data (\(kinds.map(\.name).joined(separator: ", "))) from "
-            + "\(CopyCount.list(sources)); wait for it, or give up a node's copies with \"mesh sync --without\""
+        guard !kinds.isEmpty else { return "this node waits for the leader to make it a voter" }
+        let text: String =
+            "this node is still fetching data (\(kinds.map(\.name).joined(separator: ", "))) from "
+            + CopyCount.list(sources)
+        // While something else holds the node up, these peers are not to blame.
+        guard awaited.isEmpty, impediment != .cutOff else { return text }
+        return text + "; wait for it, or give up a node's copies with \"mesh sync --without\""
     }
 
-    fileprivate static func text(waitingFor peers: [NodeID]) -> String {
-        "this node waits for \(CopyCount.list(peers)), which may hold data that it lacks; start, upgrade or remove "
-            + "each, or do without it: "
+    fileprivate static func text(waitingFor peers: [NodeID], isCutOff: Bool) -> String {
+        let text: String = "this node waits for \(CopyCount.list(peers)), which may hold data that it lacks; start"
+        guard !isCutOff else { return text + " each, because it cannot rejoin its cluster either" }
+        return text + ", upgrade or remove each, or do without it: "
             + "\"mesh sync FOLDER --without \(peers.map(\.description).joined(separator: ","))\""
     }
 }

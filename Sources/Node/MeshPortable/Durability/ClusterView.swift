@@ -16,6 +16,8 @@ package struct ClusterView: Equatable, Sendable {
     package var leader: NodeID?
     /// Whether the node takes part in its cluster, so that its list of members is not that of a lost disk.
     package var isInCluster: Bool = true
+    /// Whether the node is to become a voter, and that is not committed; its group survives fewer losses until then.
+    package var awaitsPromotion: Bool = false
     package var isDeparting: Bool = false
     /// How often the node has found since its start that its log was emptied or rolled back.
     package var lostLogCount: UInt64 = 0

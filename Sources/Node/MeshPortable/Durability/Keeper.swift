@@ -12,10 +12,12 @@ package struct Keeper: Procedure {
 
     /// What is wrong with the node's copies.
     package struct Findings: Sendable {
-        /// The refill, if it has lacked something for long.
+        /// The refill, if it has lacked something for long, if only its promotion.
         package fileprivate(set) var lacking: Refill?
         /// The peers for whose offers the refill has waited for long.
         package fileprivate(set) var awaited: [NodeID] = []
+        /// Whether the node takes no part in its cluster, so that doing without those peers would not help.
+        package fileprivate(set) var isCutOff: Bool = false
         /// The kinds of which the refill has given something up since the last findings.
         package fileprivate(set) var abandoned: [DataKind] = []
         /// The counts of the kinds that stay short of copies, and of those of which something has none.
@@ -171,7 +173,8 @@ package struct Keeper: Procedure {
             if refill.isFinished, refill.hasLostData { actions.append(.finishRefill) }
             waitingSince = refill.awaited.isEmpty || refill.isReady ? nil : waitingSince ?? now
             findings.awaited = now - (waitingSince ?? now) >= Self.offerGracePeriod ? refill.awaited : []
-            lackingSince = refill.kinds.isEmpty ? nil : lackingSince ?? now
+            findings.isCutOff = refill.impediment == .cutOff
+            lackingSince = refill.kinds.isEmpty && refill.impediment != .awaitsPromotion ? nil : lackingSince ?? now
             findings.lacking = now - (lackingSince ?? now) >= Self.refillGracePeriod ? refill : nil
             hasNewFindings = true
             // What has just been requested arrives within a round trip.

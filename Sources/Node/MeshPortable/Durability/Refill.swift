@@ -29,6 +29,13 @@ package struct Refill: Sendable {
         case wait
     }
 
+    /// What keeps a node from being ready, whatever its peers have offered.
+    package enum Impediment: Equatable, Sendable {
+        case cutOff
+        /// See ``ClusterView/awaitsPromotion``.
+        case awaitsPromotion
+    }
+
     /// Enough small items to fill a round trip, and few enough that large ones do not flood a link's queue.
     package static var batchSize: Int { 64 }
     /// How long to wait for the first or next item of a batch before trying another; twice a resend of any protocol.
@@ -51,6 +58,7 @@ package struct Refill: Sendable {
     private var lastReview: Instant
     /// The peers without whose answer it cannot finish, as of the last round.
     package private(set) var awaited: [NodeID] = []
+    package private(set) var impediment: Impediment?
     package private(set) var isFinished: Bool = false
     /// Whether the node has been ready, which it remains unless it loses data.
     package private(set) var isReady: Bool = false
@@ -178,7 +186,11 @@ package struct Refill: Sendable {
     /// - Returns: The kinds of which something is lost.
     package mutating func advance(in view: ClusterView, at now: Instant) -> [DataKind] {
         let verdict: RollCall.Verdict = peers.verdict(in: view)
-        awaited = if view.isInCluster, case .unknown(let silent) = verdict { silent } else { [] }
+        awaited = if view.isInCluster || hasLostData, case .unknown(let silent) = verdict { silent } else { [] }
+        impediment = !view.isInCluster ? .cutOff : view.awaitsPromotion ? .awaitsPromotion : nil
+        #if MUTANTS
+        if RuntimeMutant.readyBeforePromotion.isEnabled, view.isInCluster { impediment = nil }
+        #endif
         // A node that is cut off from its cluster may not know all members.
         guard view.isInCluster, verdict == .yes else {
             lastProgress = now
@@ -194,9 +206,9 @@ package struct Refill: Sendable {
                 queues[Int(kind.rawValue)].removeLast()
                 lost.append(kind)
             }
-            if refusesRest { isReady = true }
+            if refusesRest, impediment == nil { isReady = true }
         }
-        if kinds.isEmpty { (isFinished, isReady) = (true, true) }
+        if kinds.isEmpty, impediment == nil { (isFinished, isReady) = (true, true) }
         return lost
     }
 

@@ -101,6 +101,11 @@ extension ClusterView {
         linked = inspection.linked.sorted()
         isInCluster = inspection.isInCluster && node.raft?.isAmnesiac != true
         leader = isInCluster && !inspection.overview.connections.isEmpty ? node.raft?.leader : nil
+        if let raft = node.raft {
+            awaitsPromotion =
+                raft.configuration.duties(of: node.id).contains(.promotable)
+                || raft.configuration.isVoter(node.id) && raft.configurationIndex > raft.commitIndex
+        }
         let old: [NodeID] = linked.filter { inspection.overview.connections[$0]?.mayIgnoreQueries == true }
         // The release of a peer beyond the neighbours in an overlay is unknown.
         let current: Set<NodeID> = old.isEmpty ? reachable : Set(linked).subtracting(old)

@@ -10,7 +10,7 @@ import membership
 from chores import count_copies, rest
 from cluster import Node
 from stalls import frozen, stalling
-from waiting import PROBING, insist, unhealthy, unready, unsynced, wait
+from waiting import HASTY, PROBING, insist, unhealthy, unready, unready_alone, unsynced, wait
 from wire import ask, now, position, record
 
 if TYPE_CHECKING:
@@ -24,14 +24,10 @@ def load(operator: "Operator") -> None:
 def await_health(operator: "Operator", node: Node) -> None:
     """Starts a node among slow peers, and counts what it holds when /health first succeeds."""
     cluster, since = operator.cluster, position()
-
-    def obstacle() -> str:
-        return "" if cluster.observe(node) and node.status["healthy"] else f"{node.name} is not ready: {node.status}"
-
     node.should_run = True
     ask(node.host, "start", node.name, node.executable)
     with stalling(cluster, node, operator.rng):
-        insist(cluster, obstacle, PROBING)
+        insist(cluster, partial(unready_alone, cluster, node), PROBING)
         operator.clients.bulk.count(node, "/health", since)
 
 
@@ -50,6 +46,18 @@ def replace_disk(operator: "Operator") -> None:
     operator.harm(node, "empty")
     await_health(operator, node)
     operator.clients.bulk.drained.discard(node)
+
+
+def replace_all_disks(operator: "Operator") -> None:
+    """Kills the next node at the first success of /health on the last one."""
+    cluster = operator.cluster
+    insist(cluster, partial(unready, cluster))
+    for node in operator.rng.sample(cluster.members, len(cluster.members)):
+        cluster.stop([node], kills=True)
+        operator.harm(node, "empty", partial_share=0)
+        node.should_run = True
+        ask(node.host, "start", node.name, node.executable)
+        insist(cluster, partial(unready_alone, cluster, node), HASTY)
 
 
 def add_node(operator: "Operator") -> None:

@@ -12,6 +12,7 @@ Pauses = tuple[float, float]
 RELAXED = (0.5, 4)
 EAGER = (0.15, 4)
 PROBING = (0.15, 0.4)
+HASTY = (0.02, 0.05)
 
 
 def wait(cluster: Cluster, obstacle: Callable[[], str], patience: float = 0, pauses: Pauses = EAGER) -> str:
@@ -48,6 +49,10 @@ def unready(cluster: Cluster) -> str:
         elif not node.status["healthy"]:
             reasons.append(f"{node.name} is not ready: {[problem['text'] for problem in node.status['problems']]}")
     return "; ".join(reasons)
+
+
+def unready_alone(cluster: Cluster, node: Node) -> str:
+    return "" if cluster.observe(node) and node.status["healthy"] else f"{node.name} is not ready: {node.status}"
 
 
 def leaderless(cluster: Cluster) -> str:

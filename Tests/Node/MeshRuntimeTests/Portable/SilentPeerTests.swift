@@ -95,6 +95,36 @@ struct SilentPeerTests {
         #expect(refill.kinds == [.store])
     }
 
+    @Test("A node that has all its data is ready only once it is a voter again", arguments: [false, true])
+    func promotion(hasLostData: Bool) {
+        let (node, peer) = (NodeID(1), NodeID(2))
+        var view = ClusterView(of: node, members: [peer], running: [peer])
+        var refill = Refill(hasLostData: hasLostData, at: .zero)
+        view.awaitsPromotion = true
+        _ = refill.exchangeOffers(in: view, at: .zero)
+        refill.receive(Offer(run: 1).items, from: peer)
+        _ = refill.exchangeOffers(in: view, at: .zero)
+        for now in [Instant.zero, .zero + Refill.stallTimeout * 2] {
+            #expect(refill.advance(in: view, at: now).isEmpty && !refill.isReady)
+        }
+        #expect(refill.explanation.contains("voter"))
+        view.awaitsPromotion = false
+        #expect(refill.advance(in: view, at: .zero + Refill.stallTimeout * 2).isEmpty && refill.isReady)
+    }
+
+    @Test("An emptied node that cannot rejoin its cluster names the silent member, and gives up nothing")
+    func cutOff() {
+        let (node, peer, silent) = (NodeID(1), NodeID(2), NodeID(3))
+        var view = ClusterView(of: node, members: [peer, silent], running: [peer])
+        var refill = Refill(hasLostData: true, at: .zero)
+        view.isInCluster = false
+        _ = refill.exchangeOffers(in: view, at: .zero)
+        refill.receive(Offer(run: 1).items, from: peer)
+        _ = refill.exchangeOffers(in: view, at: .zero)
+        #expect(refill.advance(in: view, at: .zero).isEmpty && refill.awaited == [silent])
+        #expect(refill.explanation.contains("\(silent)") && !refill.explanation.contains("--without"))
+    }
+
     @Test("A disk is needed if the node would not become ready without it, and so is the key of the last admin")
     func dispensability() throws {
         let cluster = try ready()
