@@ -104,12 +104,13 @@ struct SilentPeerTests {
         _ = refill.exchangeOffers(in: view, at: .zero)
         refill.receive(Offer(run: 1).items, from: peer)
         _ = refill.exchangeOffers(in: view, at: .zero)
-        for now in [Instant.zero, .zero + Refill.stallTimeout * 2] {
+        let later = Instant.zero + Refill.stallTimeout * 2
+        for now in [Instant.zero, later] {
             #expect(refill.advance(in: view, at: now).isEmpty && !refill.isReady)
         }
         #expect(refill.explanation.contains("voter"))
         view.awaitsPromotion = false
-        #expect(refill.advance(in: view, at: .zero + Refill.stallTimeout * 2).isEmpty && refill.isReady)
+        #expect(refill.advance(in: view, at: later).isEmpty && refill.isReady)
     }
 
     @Test("An emptied node that cannot rejoin its cluster names the silent member, and gives up nothing")
