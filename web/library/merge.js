@@ -34,8 +34,12 @@ export function field(parent, name) {
 export function merge(base, edited, target, lose, others = []) {
     if (isSame(base, edited) || isSame(edited, target)) return target;
     if (target === undefined || isSame(base, target)) return edited;
-    if (Array.isArray(edited) && Array.isArray(target))
-        return mergeArrays(Array.isArray(base) ? base : [], edited, target, lose, others.filter(Array.isArray).flat());
+    if (Array.isArray(edited) && Array.isArray(target)) {
+        // A value without a base was made from nothing, so it is no edit of another guess's element.
+        const mayBeOrigin = (/** @type {Value} */ other) => base || !edited.some((own) => shareOnlyID(own, other));
+        const origins = others.filter(Array.isArray).flat().filter(mayBeOrigin);
+        return mergeArrays(Array.isArray(base) ? base : [], edited, target, lose, origins);
+    }
     if (!isPlainObject(edited) || !isPlainObject(target)) {
         if (edited !== undefined) lose();
         return target;
@@ -109,7 +113,8 @@ export function withInput(guessed, target, others, lose) {
         // A sample may get a new id on each device.
         const isSample = known.some((other) => other?.id && isSame({ ...other, id: 0 }, { ...items[0], id: 0 }));
         const isOne = items.length === 1 && items[0] && (guessed.length === 1 || !isPositional(guessed));
-        if (isOne && !isSample && twins.length === 0) return [...target, ...items];
+        const isNew = twins.length === 0 || shareOnlyID(items[0], target[twins[0]]);
+        if (isOne && !isSample && isNew) return [...target, ...items];
     } else if (isPlainObject(guessed) && isPlainObject(target)) {
         const names = Object.keys(guessed).filter((name) => !isSame(guessed[name], field(target, name)));
         const [name, ...rest] = names.filter((key) => !others.some((other) => isSame(guessed[key], field(other, key))));
@@ -119,6 +124,16 @@ export function withInput(guessed, target, others, lose) {
     }
     if (!isSame(guessed, target)) lose();
     return target;
+}
+
+/**
+ * Whether two elements have one id and different texts, as the first items of devices that each count from 1.
+ * @type {(first: Value, second: Value) => boolean}
+ */
+function shareOnlyID(first, second) {
+    if (field(first, "id") === undefined || !isSame(first.id, field(second, "id"))) return false;
+    const isText = (/** @type {Value} */ value) => typeof value === "string" && value !== "";
+    return Object.entries(first).some(([name, own]) => isText(own) && isText(second[name]) && own !== second[name]);
 }
 
 /** @type {typeof mergeArrays} */
