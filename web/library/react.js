@@ -75,16 +75,28 @@ export function useValue(source) {
  */
 export function useSharedState(room, key, initial) {
     const fallback = useRef(initial).current;
+    // The component may change `initial` in place, and that change must count as an edit.
+    const original = (useRef(/** @type {[Value] | null} */ (null)).current ??= [copyOf(initial)])[0];
     // With `get`, rendering would make a default of the page's next `room.state.set`.
     const read = () => (room && Object.hasOwn(room.state.value, key) ? room.state.value[key] : fallback);
     const set = useCallback(
         async (/** @type {Value} */ next) => {
             if (!room) throw new MeshError("closed", "the room has not been joined yet");
-            await room.state.setFrom(key, typeof next === "function" ? next(read()) : next, fallback);
+            await room.state.setFrom(key, typeof next === "function" ? next(read()) : next, original);
         },
         [room, key],
     );
     return [useWatched(room?.state, read), set];
+}
+
+/** @param {Value} value */
+function copyOf(value) {
+    try {
+        return structuredClone(value);
+    } catch {
+        // Such a value cannot be stored either, and so is no base for a merge.
+        return value;
+    }
 }
 
 /**

@@ -54,10 +54,17 @@ export class Sequence extends Watchable {
     /** @type {Set<Follower>} */
     #followers = new Set();
     /**
-     * What the core has. That is `value`, unless a list has the marks of updates or moves.
+     * What the core has. That equals `value`, unless a list has the marks of updates or moves.
+     *
+     * Invariant: it shares no object with `value`, which the application may change in place.
      * @type {any}
      */
     #elements;
+    /**
+     * The items of `value` in their true order.
+     * @type {any}
+     */
+    #items;
     /**
      * The items of such a list.
      * @type {import("./list-items.js").Row[] | undefined}
@@ -74,10 +81,10 @@ export class Sequence extends Watchable {
      * @param {{ encode(items: any): any, decode(encoded: any): Items }} codec
      */
     constructor(address, type, empty, codec) {
-        super(empty, address.host);
+        super(/** @type {Items} */ (empty.slice()), address.host);
         this.#host = address.host;
         this.#address = address;
-        this.#elements = this.#empty = empty;
+        this.#elements = this.#items = this.#empty = empty;
         this.#codec = codec;
         /**
          * @protected
@@ -166,12 +173,12 @@ export class Sequence extends Watchable {
     /**
      * Applies the splice that `make` returns, as soon as the stored value is loaded.
      * @protected
-     * @param {() => Splice} make
+     * @param {(length: number) => Splice} make
      * @returns {Promise<void>}
      */
     edit(make) {
         return this.inOrder(() => {
-            const splice = make();
+            const splice = make(this.#items.length);
             this.#check(splice);
             const [{ index, removed }, rows] = [splice, this.#rows];
             if (!rows) return this.#send([splice]);
@@ -244,7 +251,7 @@ export class Sequence extends Watchable {
 
     /** @param {Splice} splice */
     #check({ index, removed }) {
-        const items = /** @type {string | Value[]} */ (this.value);
+        const items = /** @type {string | Value[]} */ (this.#items);
         checkArgument(
             Number.isInteger(index) &&
                 Number.isInteger(removed) &&
@@ -256,6 +263,10 @@ export class Sequence extends Watchable {
         checkArgument(
             !splitsCharacter(items, index) && !splitsCharacter(items, index + removed),
             "an index is inside a character",
+        );
+        checkArgument(
+            removed === 0 || items[index] === this.value[index],
+            "`value` was reordered in place, so its indices are not those of the list; sort a copy",
         );
     }
 
@@ -287,16 +298,26 @@ export class Sequence extends Watchable {
             changes = rowChanges(before, rows, changes).map((change) => ({ ...change, local }));
             for (const lost of local ? [] : losingItems(before, rows, this.#elements)) this.#address.reportLoss(lost);
         }
-        /** @type {any} */
-        let items = this.value;
         this.publishAll(
             changes.map((change, number) => {
                 const { index, removed, inserted } = change;
                 this.#lastChange = this.#lastChange.next = { index, removed, added: inserted.length };
-                items = before ? applySplices(items, [change]) : versions[number];
-                return [items, change];
+                if (typeof inserted === "string") return [(this.#items = versions[number]), change];
+                const shown = { ...change, inserted: /** @type {any} */ (inserted.map(copyOf)) };
+                this.#items = applySplices(this.#items, [shown]);
+                return [this.#items.slice(), shown];
             }),
         );
+    }
+}
+
+/** @param {Value} item */
+function copyOf(item) {
+    try {
+        return typeof item === "object" ? structuredClone(item) : item;
+    } catch {
+        // A peer's item may nest deeper than the stack allows, which must not make a read fail.
+        return item;
     }
 }
 
@@ -333,7 +354,7 @@ export class List extends Sequence {
     /** @param {Element[]} values */
     async push(...values) {
         const inserted = LIST_CODEC.encode(values);
-        await this.edit(() => ({ index: this.value.length, removed: 0, inserted }));
+        await this.edit((length) => ({ index: length, removed: 0, inserted }));
     }
 
     /**
@@ -410,6 +431,7 @@ export class SharedText extends Sequence {
      * @returns {() => void} A function that stops it.
      */
     bind(field) {
+        checkArgument(typeof field?.addEventListener === "function", "bind() takes an input or a textarea");
         return bindField(this, this.editor, field);
     }
 }

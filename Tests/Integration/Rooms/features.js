@@ -47,7 +47,8 @@ const STYLES = {
     },
     async react({ library, room, key }, initial) {
         const render = () => library.useSharedState(room, key, initial);
-        return { get: () => render()[0], put: (value) => render()[1](() => value) };
+        const push = (item, [items, set] = render()) => (items.push(item), set([...items]));
+        return { get: () => render()[0], put: (value) => render()[1](() => value), push };
     },
 };
 
@@ -86,6 +87,7 @@ const KINDS = {
             move: ({ index }, to) => saver(place)((items) => moved([...items], index, to)),
             clear: () => place.put([]),
             ...(place.isLive && !page.savesWhole ? inPlace : {}),
+            ...(place.push && !page.savesWhole ? { add: (item) => place.push(item) } : {}),
         };
     },
 
@@ -131,14 +133,16 @@ const KINDS = {
         };
     },
 
-    async list({ room, key, isOlder }) {
+    async list({ room, key, isOlder, savesWhole }) {
         const list = room.channel("doc").list(key);
         await list.ready;
         // That is how a page does it if the library has no method for it.
         const reinsert = (from, to, item) => Promise.all([list.delete(from), list.insert(to, item)]);
         const indexOf = (name) => list.value.findIndex((item) => item.name === name);
+        const fieldsOf = (index, note) => (savesWhole ? Object.assign(list.value[index], { note }) : { note });
         const changes = {
-            edit: ({ index, name }, note) => list.update?.(index, { note }) ?? reinsert(index, index, { name, note }),
+            edit: ({ index, name }, note) =>
+                list.update?.(index, fieldsOf(index, note)) ?? reinsert(index, index, { name, note }),
             move: ({ index }, to) => list.move?.(index, to) ?? reinsert(index, to, list.value[index]),
             clear: () => list.delete(0, list.value.length),
         };

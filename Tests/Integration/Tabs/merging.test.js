@@ -86,6 +86,48 @@ export const tests = {
         assert.deepEqual([list.value, watched], Array(2).fill(versions.at(-1)));
     },
 
+    async "a list's value that the page has changed in place neither hides an update nor misdirects a deletion"(t) {
+        const { docs, meet } = await devices(t);
+        const [hers, his] = docs.map((doc) => doc.list("list"));
+        await hers.push({ title: "c", tags: [] }, { title: "a" });
+        for (const tag of ["x", "y"]) {
+            const [item] = hers.value;
+            item.tags.push(tag);
+            await hers.update(0, Object.assign(item, { done: tag }));
+        }
+        hers.value.reverse();
+        await assert.rejects(hers.delete(0), /sort a copy/);
+        await hers.push("last");
+        await meet();
+        const expected = [{ title: "c", tags: ["x", "y"], done: "y" }, { title: "a" }, "last"];
+        assert.deepEqual([hers.value, his.value], [expected, expected]);
+    },
+
+    async "the first items of two devices both stay, although their ids are equal"(t) {
+        const { docs, conflicts, meet, observe } = await devices(t);
+        // For each device: whether it assigns its item without looking, and whether it then ticks it.
+        const cases = [...Array(16).keys()].filter((bits) => (bits & 5) !== 5);
+        const itemsOf = (bits) =>
+            ["rent", "milk"].map((title, side) => ({ id: 1, title, done: (bits >> (2 * side)) & 2 }));
+        const byTitle = (one, other) => (one.title < other.title ? 1 : -1);
+        const states = [];
+        for (const [side, doc] of docs.entries()) {
+            states.push(await Promise.all(cases.map((bits) => observe(doc.map(`${bits}`)))));
+            for (const [number, bits] of cases.entries()) {
+                const [state, item] = [states[side][number], itemsOf(bits)[side]];
+                state.v = [...((bits >> (2 * side)) & 1 ? [] : (state.v ?? [])), { ...item, done: 0 }];
+                if (item.done) state.v[0].done = item.done;
+            }
+            await sleep(5);
+        }
+        await meet();
+        for (const [number, bits] of cases.entries()) {
+            const found = states.map((all) => copy(all[number].v).sort(byTitle));
+            assert.deepEqual([bits, ...found], [bits, itemsOf(bits), itemsOf(bits)]);
+        }
+        assert.deepEqual(conflicts, []);
+    },
+
     async "equal items keep their identities, and a deleted map leaves no fragment"(t) {
         const { docs, conflicts, meet } = await devices(t);
         const [hers, his] = docs.map((doc) => doc.list("list"));
