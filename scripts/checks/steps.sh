@@ -21,7 +21,8 @@ steps=(
     "conformance|main|beside|the data-driven tests pass, and etcd's quorum tests too if MESH_VECTORS has them"
     "purity|main|beside|the pure targets reference no clock, system randomness, task or file"
     "docs|main|beside|the links in documentation comments resolve, and the Swift blocks of the manual compile"
-    "clusters|integration|turn|nodes as processes join, leave, lose disks, back up and share every kind of data"
+    "cluster-files|integration|turn|nodes as processes cope with real disks: full ones, wrong permissions and renamed files"
+    "clusters|integration|beside|nodes as processes join, leave, lose disks, back up and share every kind of data"
     "attach|integration|turn|attached databases verify and report on themselves, and Django and SQLAlchemy migrate and write to them"
     "hub|integration|turn|the hub speaks PeerPigeon's protocol, WebSocket and TLS to the websockets package, federates and keeps its limits"
     "webrtc|integration|turn|native nodes exchange data over WebRTC with aiortc, Chromium and each other"
@@ -88,7 +89,11 @@ scale=1
 # All at once: the modules of a release build compile one after the other and leave a core idle.
 step_build() { swift build -c "$configuration" --build-tests; }
 
-step_wasm() { scripts/build/build-embedded && scripts/build/build-browser && scripts/build/pack-library; }
+# The lock lets several steps, and several runs of scripts/test, ask for it at once.
+step_wasm() {
+    mkdir -p .build &&
+        flock .build/wasm.lock sh -c 'scripts/build/build-embedded && scripts/build/build-browser && scripts/build/pack-library'
+}
 
 # The later steps wait for it, or run it if it is not selected.
 needs_wasm() { wait_for wasm && step_wasm; }
@@ -123,18 +128,24 @@ run_node_tests() { SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH=6 run_tests --
 real_machine_tests='HostileDiskTests|NodeFailureTests/(permission|full|nearlyFull)|RenamedFileTests|DiscoveryTests|SearchTests'
 real_machine_tests+='|FileDirectoryTests|ControlGuardTests/tokens'
 
-# Runs tests of nodes on a virtual host, where no load makes a timer expire. MESH_TEST_SEEDS=1..20 tries more schedules.
+run_on_real_machine() { run_node_tests "($1).*($real_machine_tests)"; }
+
+# Runs the other tests of nodes on a virtual host, where no load makes a timer expire. MESH_TEST_SEEDS=1..20 tries more schedules.
 run_on_virtual_time() {
-    [ "$configuration" = release ] || { run_node_tests "$1"; return; }
-    run_node_tests "($1).*($real_machine_tests)" || return
     # Seeded tests compute without a system call, the longest for about 10 s on a slow processor.
     local host=(.build/release/mesh run --seed "${MESH_TEST_SEEDS:-1}" --spin-limit 300s --)
+    [ "$configuration" = release ] || host=()
     run_node_tests "$1" --skip "$real_machine_tests"
 }
 
-step_runtime() { run_on_virtual_time '^MeshRuntimeTests\.' && run_node_tests '^AsyncRuntimeTests\.'; }
+step_runtime() {
+    run_on_real_machine '^MeshRuntimeTests\.' && run_on_virtual_time '^MeshRuntimeTests\.' &&
+        run_node_tests '^AsyncRuntimeTests\.'
+}
 
 step_commands() { run_tests --filter "$command_tests"; }
+
+step_cluster-files() { run_on_real_machine "$cluster_tests"; }
 
 step_clusters() { run_on_virtual_time "$cluster_tests"; }
 
@@ -194,7 +205,7 @@ step_mixed() {
 
 step_hub() { Tests/Integration/Hub/run; }
 
-step_packages() { scripts/checks/check-packages; }
+step_packages() { wait_for wasm && scripts/checks/check-packages; }
 
 step_cluster() { scripts/checks/demo-cluster; }
 
