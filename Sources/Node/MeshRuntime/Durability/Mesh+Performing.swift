@@ -99,7 +99,10 @@ extension ClusterView {
         }
         self.init(of: node.id, members: members, running: running)
         linked = inspection.linked.sorted()
-        isInCluster = inspection.isInCluster && node.raft?.isAmnesiac != true
+        // Until an entry of its own term is committed, a leader does not know what is, and would count nothing.
+        let isNewLeader: Bool =
+            node.raft.map { $0.leader == $0.id && $0.log.term(at: $0.commitIndex) != $0.term } ?? false
+        isInCluster = inspection.isInCluster && node.raft?.isAmnesiac != true && !isNewLeader
         leader = isInCluster && !inspection.overview.connections.isEmpty ? node.raft?.leader : nil
         if let raft = node.raft {
             awaitsPromotion =
