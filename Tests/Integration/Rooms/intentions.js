@@ -37,7 +37,9 @@ export class Intentions {
         const words = JSON.stringify(lost).split(/\W+/);
         for (const word of words) this.reported.add(word);
         // If no other page has made this default, it may as well be what a user has entered.
-        this.hasConflict ||= !this.feature.beginsPlain || words.some((word) => /[a-z]\d/.test(word));
+        // An older library stores its defaults as plain values.
+        const beginsPlain = this.feature.beginsPlain || this.#acts[0].device.isOlder;
+        this.hasConflict ||= !beginsPlain || words.some((word) => /[a-z]\d/.test(word));
     }
 
     /** An older tab has no event, so a write can lose unreported if that is where it first meets a concurrent one. */
