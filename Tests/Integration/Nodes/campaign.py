@@ -19,8 +19,8 @@ from oracle import Oracle, Violation
 
 # A careless operator sometimes destroys all that there was to read. More such runs than this test too little.
 UNTESTED_SHARE = 0.2
-# The last six seeds ask for the disk of a BFT voter, freeze the peers of a new leader, replace disks in quick succession
-# and among frozen peers, damage the log of a removed member, and stop a node whose first edit has failed.
+# The last six seeds ask for the disk of a BFT voter, freeze the peers of a new leader, replace disks in quick
+# succession and among frozen peers, damage the log of a removed member, and stop a node whose first edit has failed.
 SAMPLE = "1,2,4..9,24,123,144,159,785,2608"
 # Whether these rules hold can depend on a warning that takes time to begin or to end, or on edits in transit.
 SLOW_RULES = {"unreported-loss", "backup-incomplete", "disagreement", "dwindled", "lasting-warning", "silently-stuck"}
