@@ -118,6 +118,8 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
     case neededDiskApproved
     /// A channel that only one node has opened gets no other copy.
     case channelKeepsOneCopy
+    /// A channel that can get no second copy is reported only at the next routine count.
+    case singleCopyReportedLate
     /// A restore forgets how many copies a channel had.
     case restoreForgetsCopies
     /// A backup calls itself complete without the closed channels of other nodes.

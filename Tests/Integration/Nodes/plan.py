@@ -52,6 +52,8 @@ def generate(seed: int, has_old: bool = False) -> Plan:
     theme = rng.choices(list(themes), list(themes.values()))[0]
     # A draw of its own keeps the plans of the other seeds, among which are those that find the mutants.
     theme = sprint if is_strain and random.Random(f"sprint {number}").random() < 0.06 else theme
+    if is_strain and not has_old and random.Random(f"rare {number}").random() < 0.05:
+        theme = excuse if number % 3 == 2 else reuse
     is_bft = not is_strain and theme not in (crowd, haste, ambush, chore) and rng.random() < 0.18
     size = rng.choices([3, 4, 5, rng.randint(6, 8)], [75 * (theme is not haste), 11, 10, 4 * (theme is mixed)])[0]
     size = rng.randint(9, 14) if theme is crowd else min(max(size, 4), 7) if is_bft else size
@@ -255,6 +257,17 @@ def sprint(rng: random.Random, plan: Plan) -> list[Step]:
     """The same operator with so little data that a refill takes less time than a change of the voters."""
     keep_kinds(plan, "store", "dht")
     return careful_steps(rng, "count-copies", "replace-all-disks")
+
+
+def reuse(rng: random.Random, plan: Plan) -> list[Step]:
+    """The nodes that have deleted a channel do not return to it, so its next use may have a single copy."""
+    plan |= {"kinds": ["channel"], "options": [], "timeline": []}
+    return careful_steps(rng, "reuse-name")
+
+
+def excuse(rng: random.Random, plan: Plan) -> list[Step]:
+    plan |= {"timeline": [], "max_peers": 0}
+    return careful_steps(rng, "sync-without")
 
 
 def outage(rng: random.Random, plan: Plan) -> list[Step]:

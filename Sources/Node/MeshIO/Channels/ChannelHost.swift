@@ -51,8 +51,10 @@ package final class ChannelHost: Sendable {
     package let backups: QueryExchange = QueryExchange()
     /// Shares those frames too.
     package let memberships: MembershipExchange
+    let keeper: CopyKeeper
 
-    init(_ configuration: Mesh.Configuration) {
+    init(_ configuration: Mesh.Configuration, keeper: CopyKeeper) {
+        self.keeper = keeper
         self.configuration = configuration
         memberships = MembershipExchange(configuration)
     }

@@ -111,6 +111,7 @@ package struct NativeChannelPlatform: ChannelPlatform {
             problems.report(Mesh.Problem.Kind(problem), subject: subject, text)
         case .lostEdits(let name, let text): problems.raiseUntilAcknowledged(.editsLost, subject: "\(name)", text)
         case .followedReminders: host.memberships.reviewLoss()
+        case .newReplicas: host.keeper.noteNewReplicas()
         case .usage(let usage): host.update(usage)
         }
     }

@@ -66,6 +66,8 @@ package final class CopyKeeper: Sendable {
 
     package func noteChange() { runner?.update { $0.noteChange() } }
 
+    func noteNewReplicas() { runner?.update { $0.noteNewReplicas() } }
+
     package func excuse(_ peers: [NodeID]) { runner?.update { $0.excuse(peers) } }
 
     /// Waits until the keeper's state meets a condition, or the time is up.

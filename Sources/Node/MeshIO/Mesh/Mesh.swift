@@ -63,7 +63,7 @@ public final class Mesh: Sendable {
             id: configuration.node.id, folder: configuration.folder, segmentBytes: configuration.storage.segmentBytes)
         self.configuration = configuration
         self.delegate = delegate
-        self.channels = ChannelHost(configuration)
+        self.channels = ChannelHost(configuration, keeper: copies)
         self.services = ServiceHost(configuration)
         self.mailbox = RequestQueue(limit: configuration.maxOperations)
         self.events = EventHub(limit: configuration.maxEvents)

@@ -53,6 +53,8 @@ package struct Keeper: Procedure {
 
     private var requests: [Request] = []
     private var isAuditing: Bool = false
+    /// Whether the members of a channel have changed since the last audit began.
+    private var hasNewReplicas: Bool = false
     private var last: Audit.Result?
     /// Each by the raw value of its kind.
     ///
@@ -95,6 +97,14 @@ package struct Keeper: Procedure {
 
     /// Notes a new link or leader, for which a refill may be waiting.
     package mutating func noteChange() { hasChanged = true }
+
+    /// Notes that a node has joined or left a channel, which may then have a single copy.
+    package mutating func noteNewReplicas() {
+        #if MUTANTS
+        if RuntimeMutant.singleCopyReportedLate.isEnabled { return }
+        #endif
+        hasNewReplicas = true
+    }
 
     /// Lets the current refill do without some peers.
     package mutating func excuse(_ peers: [NodeID]) {
@@ -188,14 +198,14 @@ package struct Keeper: Procedure {
     private mutating func beginAudit(at now: Instant) -> [DataAction] {
         let waiting: [Request] = requests.filter { hasView(for: $0) && !hasAudit(for: $0) }
         guard let view = view?.value, !isAuditing, !waiting.isEmpty || isAuditDue(in: view, at: now) else { return [] }
-        isAuditing = true
+        (isAuditing, hasNewReplicas) = (true, false)
         return [.audit(Audit(of: view.own, in: view, after: waiting.contains { $0.isThorough } ? nil : last, at: now))]
     }
 
     private func isAuditDue(in view: ClusterView, at now: Instant) -> Bool {
         guard view.isInCluster, refill?.isReady == true else { return false }
         guard let last else { return true }
-        let isBusy: Bool = last.view != view || (short + lost).contains { $0.isSuspected }
+        let isBusy: Bool = hasNewReplicas || last.view != view || (short + lost).contains { $0.isSuspected }
         let quiet: Interval = Self.quietInterval + Self.quietCost * Int64(last.itemCount)
         return now - last.endTime >= (isBusy ? Self.pause(after: last) : quiet)
     }

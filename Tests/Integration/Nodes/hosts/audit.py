@@ -16,8 +16,8 @@ from wire import ask, now, position, record, shell
 
 # Seconds until a warning of too few copies begins or ends: a count may take 2 s to start, and is confirmed for 2 s.
 WARNING_DELAY = 4.5
-# A node counts its copies at least every 30 s.
-COUNT_DELAY = 30 + WARNING_DELAY
+# A count that is under way when a channel changes has to end first.
+COUNT_DELAY = 2 * WARNING_DELAY
 
 
 def audit(cluster: Cluster, clients: Clients, rng: random.Random) -> None:

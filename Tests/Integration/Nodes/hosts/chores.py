@@ -5,6 +5,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 import audit
+from channels import Channel
 from waiting import insist, unhealthy, unready, unsettled, wait
 from wire import ask, now, record
 
@@ -23,6 +24,22 @@ def rest(operator: "Operator") -> None:
 def count_copies(operator: "Operator") -> None:
     rest(operator)
     audit.count_copies(operator.cluster, operator.clients)
+
+
+def reuse_name(operator: "Operator") -> None:
+    """Deletes a channel on all its members, and later writes to that name again."""
+    cluster, kind, rng = operator.cluster, operator.clients.kinds[0], operator.rng
+    name, author = "reused", rng.choice(cluster.members)
+    author.call("POST", f"/channels/{name}/log", b"first")
+    rest(operator)
+    while holders := [node for node in cluster.members if name in (node.call("GET", "/channels").json() or [])]:
+        for node in holders:
+            node.call("DELETE", f"/channels/{name}")
+        time.sleep(rng.choice([0.5, 3]))
+    others, kind.channels = kind.channels, [Channel(name, author=rng.choice(cluster.members))]
+    kind.write(kind.channels[0].author, rng)
+    kind.channels = others + kind.channels
+    audit.count_copies(cluster, operator.clients)
 
 
 def replace_creator(operator: "Operator") -> None:

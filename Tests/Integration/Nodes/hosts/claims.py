@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 import membership
 from chores import count_copies, rest
-from cluster import Node
+from cluster import Node, Stuck
 from stalls import frozen, stalling
 from waiting import HASTY, PROBING, insist, unhealthy, unready, unready_alone, unsynced, wait
 from wire import ask, now, position, record
@@ -107,6 +107,17 @@ def catch_up(operator: "Operator") -> None:
 
     with stalling(cluster, node, rng) if rng.random() < 0.5 else contextlib.nullcontext():
         insist(cluster, obstacle)
+
+
+def sync_without(operator: "Operator") -> None:
+    """A sync that is told to do without a follower does not wait for it, although that keeps its links."""
+    cluster = operator.cluster
+    rest(operator)
+    silent, node = operator.rng.sample([each for each in cluster.members if each.status["leader"] != each.id], 2)
+    with frozen([silent]):
+        status, output = cluster.command(node, "sync", node.name, "--without", silent.id)
+    if status != 0:
+        raise Stuck(f"mesh sync {node.name} --without {silent.name} fails: {output}")
 
 
 def may_lose(operator: "Operator", node: Node, part: str) -> bool:

@@ -60,6 +60,8 @@ package enum ChannelHostEffect: Sendable {
     case lostEdits(Bytes, String)
     /// The host has acted on returned records, so `MembershipTable.hasLoss` may have ended.
     case followedReminders
+    /// The nodes that store a channel may have changed.
+    case newReplicas
     case usage(ChannelUsage)
 }
 

@@ -31,6 +31,7 @@ extension DurableChannelHost {
         copies.needsReview = false
         let (cluster, known) = (peers.links.cluster, copies.targets)
         guard !cluster.isEmpty else { return }
+        platform.perform(.newReplicas)
         let all: [(name: Bytes, target: ChannelCopyTarget)]? = try? listed { channel in
             var target = known[channel.name] ?? ChannelCopyTarget()
             // A channel that is not healthy may have lost its roster.
