@@ -175,6 +175,10 @@ export class Resolver {
                 generation = current ?? generation;
             // What was cleared stays cleared, so a late write to one of its objects does not make a new one.
             if (isRevived && current === "" && !parent?.plain && !parent?.leaders.length) generation = ENDED;
+            // The fields of a guessed object end with it, although no key may mark its deletion any more.
+            const hasEnded = (/** @type {Entry} */ other) => other.kind === "known" && other.stamp === stamp;
+            if (parent && !parent.bytes && !objects.includes(stamp) && parent.entries.some(hasEnded))
+                generation = ENDED;
             isRevived ||= parent?.isRevived ?? false;
             if (generation !== current) end = Math.min(end, index + 1);
             key += `/${generation && `${generation}/`}${step.name}`;

@@ -76,6 +76,15 @@ export function storedWrites(resolver, writes, { isCausal, keyLimit = Infinity, 
             if (slot.objects.includes(stamp)) result.set(stored, null);
     }
 
+    /**
+     * Notes that a guessed object was deleted, if fields of its own may still be edited elsewhere.
+     * @type {(key: string, stamp: string) => void}
+     */
+    function endLineage(key, stamp) {
+        if (resolver.entriesBelow(key).some((entry) => entry.stamp === stamp && entry.kind !== "claim"))
+            result.set(recordKey("known", stamp, key), FLAG);
+    }
+
     /** @type {(key: string, slot: Slot | undefined, guess: Guess) => void} */
     function create(key, slot, { bytes, stamp: given, edited }) {
         if (!hasRoomForRecords(key, keyLimit)) return overwrite(key, slot, edited ?? plainValue(key, bytes), true);
@@ -159,6 +168,9 @@ export function storedWrites(resolver, writes, { isCausal, keyLimit = Infinity, 
             // Peers get these last, or the edits would count again meanwhile.
             remove(key, slot, ["base"]);
             if (isCausal || !slot?.leaders.length || slot.plain) result.set(key, null);
+            // Earlier versions erase the key that marks a deletion when they replace an object above it.
+            if (written.has(`${DELETED}/${key}`) && hasRoomForRecords(key, keyLimit))
+                for (const stamp of slot?.objects ?? []) endLineage(key, stamp);
         }
     }
     return [...result];
