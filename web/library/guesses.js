@@ -20,6 +20,8 @@ import { areEqual, decodeValue, digestOf, encodeValue, fromUTF8, isPlainObject, 
  * @property {Uint8Array} bytes
  * @property {"shown" | "lost"} [fate]
  * @property {boolean} [wasShown]
+ * @property {boolean} [isMoved] Whether a claim has moved it into another generation.
+ * @property {Entry} [claim] Of a removed entry: the claim that shows that its remover has not seen it.
  * @property {boolean} [isSample] Whether another device has made the same default.
  * @property {boolean} [isOverwrittenHere] Whether this page has replaced or removed it.
  */

@@ -289,8 +289,8 @@ export class KeyValue extends Watchable {
         await this.#backing?.arrival?.();
         // A peer that had seen a value has removed it by now.
         const { entries } = this.#resolver;
-        const stays = (/** @type {import("./guesses.js").Entry} */ entry) =>
-            entries.get(entry.stored) === entry || entry.isOverwrittenHere;
+        const stays = (/** @type {import("./guesses.js").Entry} */ entry, witness = entry.claim ?? entry) =>
+            entries.get(witness.stored) === witness || (!entry.claim && entry.isOverwrittenHere);
         this.#emitLosses(losses.filter(({ entry }) => entry.fate === "lost" && stays(entry)));
     }
 

@@ -89,14 +89,21 @@ export class Resolver {
     #root = newPlace("");
     /** @type {Set<Place>} */
     #changed = new Set();
+    /**
+     * The entries that were shown in another generation than their own, and have been removed since the last `resolve`.
+     * @type {Entry[]}
+     */
+    #removed = [];
 
     /**
      * @param {string} stored
      * @param {Uint8Array | null | undefined} bytes
      */
     store(stored, bytes) {
-        const old = this.entries.get(stored)?.bytes;
+        const former = this.entries.get(stored);
+        const old = former?.bytes;
         if (old && bytes ? old === bytes || areEqual(old, bytes) : !old && !bytes) return;
+        if (!bytes && former?.isMoved && former.fate === "shown") this.#removed.push(former);
         const parsed = parseKey(stored);
         const place = this.#placeOf(parsed.key);
         const entry = bytes && { ...parsed, bytes };
@@ -113,8 +120,7 @@ export class Resolver {
      * @param {(key: string, bytes: Uint8Array | undefined) => void} show
      */
     resolve(show) {
-        /** @type {Loss[]} */
-        const losses = [];
+        const losses = this.#removedUnseen();
         /** @param {Place} place */
         const visit = (place) => {
             const former = place.results;
@@ -132,6 +138,21 @@ export class Resolver {
         }
         this.#changed.clear();
         return losses;
+    }
+
+    /**
+     * Earlier versions remove a claimed field with its object, although they cannot show it. They leave its claim.
+     * @returns {Loss[]}
+     */
+    #removedUnseen() {
+        const removed = this.#removed.splice(0);
+        return removed.flatMap(({ key, kind }) => {
+            const others = kind === "value" ? [...this.#placeOf(key).entries.values()] : [];
+            const claim = others.find((other) => other.kind === "claim" && other.key === key);
+            return (claim ? removed : [])
+                .filter((entry) => `${entry.key}/`.startsWith(`${key}/`))
+                .map((entry) => ({ entry: { ...entry, fate: "lost", claim }, depth: stepsOf(key).length }));
+        });
     }
 
     /**
@@ -193,6 +214,7 @@ export class Resolver {
         place.results = new Map();
         for (const entry of place.entries.values()) {
             const { key, parent, end } = this.#route(entry);
+            entry.isMoved = key !== entry.key;
             if (entry.kind === "deletion") place.results.set(entry.stored, entry.bytes);
             if (!groups.get(key)?.entries.push(entry)) groups.set(key, { entries: [entry], parent, end });
         }

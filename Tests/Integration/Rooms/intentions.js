@@ -106,7 +106,9 @@ export class Intentions {
             const knowsSample = act.past.has(this.#acts[0]) && !this.#acts.slice(1).some((other) => other.isBlind);
             // A sample that the first page has simply assigned is unknown as a default, so the next one's is kept.
             const madeDefault = (own) => own !== this.#acts[0] && own.verb === "open" && own.past.size === 0;
-            const isKnown = !this.feature.beginsPlain || [...act.past].some(madeDefault);
+            const hasDefault = [...act.past].some(madeDefault);
+            // An older tab cannot remove the default of a newer one, which it does not show.
+            const isKnown = hasDefault ? !act.device.isOlder : !this.feature.beginsPlain;
             const isBinding = (word) => (knowsSample && isKnown) || !wordsOf([SAMPLE]).includes(word);
             for (const word of act.removed.filter(isBinding))
                 assert.ok(!shown.includes(word), `returned: ${word} was removed`);
