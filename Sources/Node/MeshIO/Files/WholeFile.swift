@@ -22,7 +22,7 @@ package enum WholeFile {
     }
 
     /// Replaces a file durably, so that a crash leaves the old content or the new one.
-    static func replace(_ path: String, with content: [UInt8]) throws(FileError) {
+    package static func replace(_ path: String, with content: [UInt8]) throws(FileError) {
         let new = path + ".new"
         let file = unsafe open(new, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
         guard file >= 0 else { throw FileError(errno, at: new) }

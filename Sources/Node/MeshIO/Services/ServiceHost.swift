@@ -74,6 +74,21 @@ package final class ServiceHost: Sendable {
         return service
     }
 
+    /// The relay of the node's current run.
+    package var attachmentRelay: AttachmentRelay {
+        get throws(MeshError) {
+            let (relay, isNew): (AttachmentRelay?, Bool) = state.withLock { state in
+                if let relay = state.services[AttachmentRelay.tag] as? AttachmentRelay { return (relay, false) }
+                let relay: AttachmentRelay? = state.send.map { AttachmentRelay(of: configuration.node.id, post: $0) }
+                state.services[AttachmentRelay.tag] = relay
+                return (relay, true)
+            }
+            guard let relay else { throw .notRunning }
+            if isNew { requestMembers() }
+            return relay
+        }
+    }
+
     /// Returns a service only if it has a log, or has been used in the node's current run.
     package func existingService<Machine: ServiceMachine>(_ definition: ServiceDefinition<Machine>) -> Service<Machine>?
     {

@@ -16,6 +16,6 @@ extension ControlHandler {
     /// All routes of the control API; the most frequent come first.
     static let routes: [Route] = [
         keyRoutes, channelRoutes, messageRoutes, monitoringRoutes, syncRoutes, membershipRoutes, nodeRoutes,
-        backupRoutes, secureMessageRoutes, dhtRoutes, vaultRoutes, roomRoutes, voterRoutes,
+        backupRoutes, secureMessageRoutes, dhtRoutes, vaultRoutes, roomRoutes, voterRoutes, attachmentRoutes,
     ].flatMap { $0 }
 }
