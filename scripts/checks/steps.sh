@@ -282,7 +282,7 @@ step_channel() { Benchmarks/scale/channel; }
 
 step_maintenance() { Tests/Integration/Maintenance/run; }
 
-step_simulated-tables() { Tests/Integration/Tables/run; }
+step_simulated-tables() { Tests/Integration/Tables/run && Tests/Integration/Tables/run --one-writer; }
 
 step_tables() { Benchmarks/scale/tables && MESH_ATTACH_WRITES=1000 Tests/Integration/Attach/run test_django test_sqlalchemy; }
 
@@ -337,5 +337,6 @@ step_bench() {
         .build/release/transport-bench --quick &&
         .build/release/channels liar --entries 1000 &&
         .build/release/tables-bench --rows 1000 --rounds 1 &&
+        Benchmarks/scale/followers --rows 2000 &&
         Benchmarks/peers/files/run --quick
 }

@@ -2,7 +2,12 @@
 extension Option {
     /// Those of `mesh attach` and `mesh-attach`.
     package static let attach: [Option] = [
-        Option(name: "--tables", value: "NAME,...", summary: "the tables to share"),
+        Option(name: "--writer", value: nil, summary: "share the whole file, and be its one writer at first"),
+        Option(name: "--follow", value: nil, summary: "keep a read-only copy of the writer's file"),
+        Option(name: "--take-over", value: nil, summary: "make this follower the writer, without a loss"),
+        Option(name: "--force", value: nil, summary: "with --take-over: also if the writer does not answer"),
+        Option(name: "--detach", value: nil, summary: "turn a writer's or follower's file into an ordinary one"),
+        Option(name: "--tables", value: "NAME,...", summary: "the tables to share among several writers"),
         Option(
             name: "--counters", value: "TABLE.COLUMN,...", summary: "columns whose concurrent changes add up"),
         Option(

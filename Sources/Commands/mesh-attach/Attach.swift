@@ -20,6 +20,7 @@ enum Attach {
         do {
             let options = try AttachOptions(arguments)
             path = options.path
+            if let command = try OneWriterCommand(options) { exit(try command.run() ? 0 : 1) }
             guard FileManager.default.fileExists(atPath: path) else {
                 throw UsageError("\(path): there is no such file")
             }

@@ -8,7 +8,7 @@ struct AttachOptions {
     /// The options that replace the default action, which is to sync until stopped.
     private static let actions: [String] = [
         "--dry-run", "--status", "--metrics", "--verify", "--conflicts", "--restore", "--dismiss", "--unshare",
-        "--merge-duplicates", "--revert-to",
+        "--merge-duplicates", "--revert-to", "--take-over", "--detach",
     ]
 
     /// The folder of the node.
@@ -30,6 +30,9 @@ struct AttachOptions {
         self.action = actions.first
         self.arguments = arguments
     }
+
+    /// The names of the options on the command line.
+    var given: [String] { Option.attach.map(\.name).filter(arguments.has) }
 
     subscript(option: String) -> String? { arguments.value(option) }
 

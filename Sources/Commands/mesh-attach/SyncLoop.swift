@@ -189,6 +189,9 @@ final class SyncLoop {
         while let (request, client) = socket?.accept() {
             switch request {
             case .verify: queuedClients.append(client)
+            case .takeOver:
+                client.send(["this database has several writers, so there is no role to take over"])
+                client.finish(false)
             case .status(let format):
                 do {
                     client.send(try status().lines(format))

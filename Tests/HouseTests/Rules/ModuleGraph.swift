@@ -5,7 +5,7 @@ enum ModuleGraph {
         "MeshCore", "Simulator", "ScenarioLanguage", "HistoryCheckers", "Scenarios", "MeshCryptography", "MeshOverlay",
         "MeshDHT", "MeshVault", "OverlaySimulation", "DHTSimulation", "VaultSimulation", "MeshBFT", "BFTSimulation",
         "MeshSignalling", "MeshPortable", "MeshRoom", "MeshHub", "MeshDriver", "MeshTab", "RoomSimulation",
-        "MeshServices",
+        "MeshServices", "MeshFollowers",
     ]
 
     /// The folders under `Sources` that hold targets without being one.
@@ -97,7 +97,11 @@ enum ModuleGraph {
         ],
         "CSQLite": [],
         "MeshTables": ["MeshCore", "CSQLite"],
-        "mesh-attach": ["MeshCore", "MeshRuntime", "MeshTables", "CommandArguments", "UsageErrors"],
+        "MeshFollowers": ["MeshCore"],
+        "SQLitePages": ["MeshCore", "MeshFollowers", "CSQLite"],
+        "mesh-attach": [
+            "MeshCore", "MeshRuntime", "MeshTables", "MeshFollowers", "SQLitePages", "CommandArguments", "UsageErrors",
+        ],
         "SimulationCommands": [
             "MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "MeshHTTP", "MeshPages", "CPages", "CPresentRun",
             "ExternalPrograms", "ModelChecking", "VirtualHosts", "ProcessSimulation", "CampaignEngine",
@@ -171,7 +175,7 @@ enum ModuleGraph {
     ]
     static let platformTargets: [String] = [
         "SimulationCommands", "NodeCommands", "MeshRuntime", "AsyncPrograms", "AsyncSimulation", "AsyncRuntime",
-        "MeshIO", "MeshTables",
+        "MeshIO", "MeshTables", "SQLitePages",
         "mesh-attach", "ExternalPrograms", "MeshWebSocket", "MeshWebRTC", "mesh-hub", "ModelChecking", "MeshCodable",
         "GuidedFuzzing", "RoomReplay", "SourceAudit", "VirtualHosts", "ProcessSimulation", "CampaignEngine",
         "CommandSupport",

@@ -65,8 +65,10 @@ def prepare(files: pathlib.Path, build: pathlib.Path, packages: pathlib.Path) ->
     """Fills the folder that hosts see as $MESH_FILES with the programs, and with a cluster of each size."""
     for path in (build / "mesh", build / "mesh-attach", *pathlib.Path(__file__).parent.glob("hosts/*.py")):
         shutil.copy(path, files)
-    unused = shutil.ignore_patterns("contrib", "LC_MESSAGES", "pip", "setuptools", "sqlalchemy", "alembic", "mako")
-    shutil.copytree(packages, files / "packages", ignore=unused)
+    unused = ("contrib", "LC_MESSAGES", "pip", "setuptools", "sqlalchemy", "alembic", "mako")
+    # Those of Optuna, and the add-ons of Django.
+    unused += ("numpy*", "optuna", "yaml", "tqdm", "mptt", "taggit")
+    shutil.copytree(packages, files / "packages", ignore=shutil.ignore_patterns(*unused))
     compileall.compile_dir(files, quiet=2, invalidation_mode=py_compile.PycInvalidationMode.UNCHECKED_HASH)
     for size in (2, 3):
         (folder := files / str(size)).mkdir()

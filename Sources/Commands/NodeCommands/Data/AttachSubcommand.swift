@@ -9,22 +9,30 @@ enum AttachSubcommand {
     static let definition = Subcommand(
         name: "attach",
         group: .data,
-        summary: "replicate tables of a SQLite database across all nodes",
+        summary: "replicate a SQLite database or some of its tables across nodes",
         operands: "FOLDER DATABASE",
         options: Option.attach,
         details: """
-            Runs alongside the node in FOLDER until you stop it; run it on every machine. Any application may write
-            to the database at any time, even offline. Changes are replicated through the channel tables/NAME. It
-            needs the program mesh-attach, next to mesh or in PATH.
+            Runs alongside the node in FOLDER until you stop it; run it on every machine. It needs the program
+            mesh-attach, next to mesh or in PATH.
+
+            With --writer on one machine and --follow on the others, the followers get the whole file, whatever its
+            schema, and refuse writes. The file remembers its role, so these two options count only at the first start.
+
+            With --tables, any application may write to those tables on any machine, even offline, and the changes are
+            merged. They are replicated through the channel tables/NAME.
             """,
         exitStatuses: [
             .success: "success; after --verify, the tables are equal",
             .failure:
-                "--dry-run: cannot be shared; --verify: different, withheld or not compared; --status: not attached",
+                "--dry-run: cannot be shared; --verify: different, withheld or not compared; --status: not attached; "
+                + "--take-over: not the writer",
             .usage: "invalid arguments, mesh-attach is missing, or the database cannot be used",
         ],
         examples: [
-            ("mesh attach a app.db --tables notes,tags", "through the node in folder a"),
+            ("mesh attach a app.db --name shop --writer", "one writer, through the node in folder a"),
+            ("mesh attach b app.db --name shop --follow", "a read-only copy on another machine"),
+            ("mesh attach a app.db --tables notes,tags", "several writers"),
             ("mesh attach a app.db --verify", "check that all machines have the same rows"),
             ("mesh attach a app.db --conflicts", "list conflicting concurrent writes"),
         ],

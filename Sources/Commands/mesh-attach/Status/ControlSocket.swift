@@ -3,7 +3,7 @@ import Glibc
 import MeshCore
 import MeshRuntime
 
-/// The Unix domain socket through which `--status`, `--metrics` and `--verify` reach a running attachment.
+/// The Unix domain socket through which commands such as `--status` reach a running attachment.
 ///
 /// It is `attachments/HASH/control` in the node's folder, where the hash is that of the database's path. A request is
 /// an HTTP `GET`. The response has the lines to print, and then a line with the result.
@@ -12,14 +12,19 @@ final class ControlSocket {
     enum Request {
         case status(AttachmentStatus.Format)
         case verify
+        case takeOver(isForced: Bool)
 
-        fileprivate static let all: [Request] = [.status(.text), .status(.json), .status(.metrics), .verify]
+        fileprivate static let all: [Request] = [
+            .status(.text), .status(.json), .status(.metrics), .verify, .takeOver(isForced: false),
+            .takeOver(isForced: true),
+        ]
 
         /// The path of the request, which begins with the version of this protocol.
         fileprivate var path: String {
             switch self {
             case .status(let format): "/1/status/\(format.rawValue)"
             case .verify: "/1/verify"
+            case .takeOver(let isForced): isForced ? "/1/take-over/forced" : "/1/take-over"
             }
         }
     }
@@ -31,6 +36,12 @@ final class ControlSocket {
         fileprivate init(_ descriptor: Int32) { self.descriptor = descriptor }
 
         deinit { close(descriptor) }
+
+        /// Whether the command has ended without waiting for its result.
+        var isGone: Bool {
+            var byte: UInt8 = 0
+            return unsafe recv(descriptor, &byte, 1, Int32(MSG_DONTWAIT)) == 0
+        }
 
         /// Sends lines that are already escaped.
         func send(_ lines: [String]) { write(lines.map { " \($0)\n" }.joined()) }
@@ -110,7 +121,7 @@ final class ControlSocket {
     /// Sends a request, prints the response and returns its result, or returns `nil` if no attachment is running.
     static func send(_ request: Request, node: String, database: String) throws -> Bool? {
         // An attachment answers between its steps, and a verification takes time in proportion to the tables.
-        let timeout: Interval = if case .verify = request { .seconds(86_400) } else { .seconds(60) }
+        let timeout: Interval = if case .status = request { .seconds(60) } else { .seconds(86_400) }
         guard var client = try? ControlClient(folder: folder(node: node, database: database), timeout: timeout) else {
             return nil
         }

@@ -1,0 +1,215 @@
+import Glibc
+import MeshCore
+import MeshFollowers
+import MeshRuntime
+import SQLitePages
+
+/// Drives the `Replica` of a database with one writer, and answers the operator's commands.
+final class ReplicaLoop {
+    /// How often the writer looks for commits, in milliseconds; a look only reads shared memory.
+    private static let pollInterval: Int = 50
+    /// The time between two lines about a long transfer, or about the same failure.
+    private static let logIntervals: (progress: Interval, failure: Interval) = (.seconds(5), .seconds(60))
+    /// How long a verification waits for a member that makes no progress; that of the other mode.
+    private static let patience: Interval = .seconds(30)
+
+    private var replica: Replica<SQLiteStore>
+    private let name: String
+    private let path: String
+    private let lock: LockFile
+    private var notedSync: UInt64 = 0
+    private let relay: RelayClient
+    private let socket: ControlSocket
+    private let rescanInterval: Interval
+    private let startTime: Instant = SystemClock.now.elapsed
+    private var nextRescan: Instant
+    private var failure: (text: String, time: Instant)?
+    private var loggedAt: [String: Instant] = [:]
+    private var lastProgress: (received: Int, time: Instant)?
+    private var takingOver: [ControlSocket.Client] = []
+    private var verification: (question: UInt64, deadline: Instant, clients: [ControlSocket.Client])?
+    /// Those who have asked during a verification, which may have begun before their last write.
+    private var nextVerifiers: [ControlSocket.Client] = []
+
+    init(
+        _ replica: Replica<SQLiteStore>, name: String, path: String, lock: LockFile, folder: String,
+        rescanInterval: Double
+    ) throws {
+        self.lock = lock
+        self.replica = replica
+        self.name = name
+        self.path = path
+        relay = RelayClient(folder: folder, name: name)
+        socket = try ControlSocket(node: folder, database: path)
+        self.rescanInterval = .seconds(Int64(rescanInterval))
+        nextRescan = SystemClock.now.elapsed + self.rescanInterval
+    }
+
+    static func copyNotice(for path: String) -> String {
+        "\(path) is a copy or was replaced, so it follows; if it was the writer, run \"--take-over --force\" on the "
+            + "machine with the best contents"
+    }
+
+    /// Runs until the process is told to stop, or the file is replaced.
+    func run() {
+        Termination.handleSignals()
+        defer { socket.remove() }
+        Console.print("\(path) is attached as \(replica.record.isWriter ? "the writer" : "a follower") of \(name)")
+        while !Termination.isRequested {
+            for (content, sender) in relay.receive(waiting: Self.pollInterval) {
+                attempt { now throws(PageFailure) in try replica.receive(content, from: sender, at: now) }
+            }
+            attempt { now throws(PageFailure) in
+                if rescanInterval > .zero, now >= nextRescan {
+                    nextRescan = now + rescanInterval
+                    try replica.rescan(at: now)
+                }
+                try replica.advance(at: now)
+            }
+            noteSync(at: SystemClock.now.elapsed)
+            relay.send(exchange(&replica.outgoing, with: []))
+            report(at: SystemClock.now.elapsed)
+            serveClients(at: SystemClock.now.elapsed)
+        }
+    }
+
+    private func attempt(_ step: (Instant) throws(PageFailure) -> Void) {
+        let now: Instant = SystemClock.now.elapsed
+        do { try step(now) } catch {
+            failure = ("\(error)", now)
+            replica.cancelTakeOver()
+            guard error.isFinal else { return }
+            Console.print("mesh: \(error)", to: STDERR_FILENO)
+            socket.remove()
+            exit(2)
+        }
+    }
+
+    private func noteSync(at now: Instant) {
+        guard let time = replica.record.isWriter ? now : replica.syncedAt, now - time < .seconds(1),
+            case let seconds = Clocks.unixTime, exchange(&notedSync, with: seconds) != seconds
+        else { return }
+        lock.note(syncTime: seconds)
+    }
+
+    // MARK: - The log
+
+    /// A failure counts for longer than the pause before its retry.
+    private func error(at now: Instant) -> String? {
+        failure.flatMap { now - $0.time < .seconds(10) ? $0.text : nil }
+            ?? relay.failure.map { "the node cannot be reached: \($0)" }
+    }
+
+    private func report(at now: Instant) {
+        func printRarely(_ text: String) {
+            loggedAt = loggedAt.filter { now - $0.value < Self.logIntervals.failure }
+            if loggedAt[text] == nil { Console.print(text) }
+            loggedAt[text] = loggedAt[text] ?? now
+        }
+        for notice in exchange(&replica.notices, with: []) {
+            if case .unreadable = notice { printRarely(text(of: notice)) } else { Console.print(text(of: notice)) }
+        }
+        // A node that is started together with its attachment needs a moment.
+        if now - startTime >= .seconds(2), let error = error(at: now) { printRarely(error) }
+        guard let (received, total) = replica.progress else { return lastProgress = nil }
+        guard let last = lastProgress else { return lastProgress = (received, now) }
+        guard now - last.time >= Self.logIntervals.progress else { return }
+        lastProgress = (received, now)
+        if received > last.received { verification?.deadline = now + Self.patience }
+        let line: String = "received \(received >> 20) of \(total >> 20) MiB"
+        Console.print(line)
+        for client in takingOver + (verification?.clients ?? []) { client.send([line]) }
+    }
+
+    private func text(of notice: ReplicaNotice) -> String {
+        switch notice {
+        case .becameWriter(let isForced): "this is the writer now\(isForced ? ", by force" : "")"
+        case .handedOver(let node): "the role of the writer has gone to \(node), so this file is read-only now"
+        case .deposed: "another machine has become the writer by force, so this file is read-only now"
+        case .synced: "this file has the writer's contents"
+        case .keptCopy(let name, true): ReplicaStatus.keptNotice(for: name)
+        case .keptCopy(let name, false): "the writer does not know this file's contents, so they are saved as \(name)"
+        case .foreign(let node): ReplicaStatus.foreignNotice(on: node)
+        case .unreadable(let node): "the attachment on \(node) is of another release; upgrade all machines"
+        case .changedWithoutCommit where replica.record.isWriter:
+            "this file has changed without a commit, so it is damaged or was overwritten; the followers keep their "
+                + "contents in a copy"
+        case .changedWithoutCommit: "this file has changed without a commit, and is repaired from the writer's"
+        case .damagedTransfer: "the pages that have arrived do not have the writer's checksum, and are fetched again"
+        }
+    }
+
+    // MARK: - Clients
+
+    private func status(at now: Instant) -> ReplicaStatus {
+        ReplicaStatus(replica, name: name, path: path, error: error(at: now), at: now)
+    }
+
+    private func serveClients(at now: Instant) {
+        takingOver.removeAll(where: \.isGone)
+        if takingOver.isEmpty { replica.cancelTakeOver() } else if !replica.isTakingOver { finishTakeOver(at: now) }
+        while let (request, client) = socket.accept() {
+            switch request {
+            case .status(let format):
+                client.send(status(at: now).lines(format))
+                client.finish(true)
+            case .verify: nextVerifiers.append(client)
+            case .takeOver(let isForced):
+                takingOver.append(client)
+                attempt { now throws(PageFailure) in try replica.takeOver(forcing: isForced, at: now) }
+            }
+        }
+        finishVerification(at: now)
+        guard verification == nil, !nextVerifiers.isEmpty else { return }
+        let clients: [ControlSocket.Client] = exchange(&nextVerifiers, with: [])
+        attempt { now throws(PageFailure) in
+            verification = try replica.verify(at: now).map { ($0, SystemClock.now.elapsed + Self.patience, clients) }
+        }
+        if verification == nil { finish(clients, with: [error(at: now) ?? text(of: .changedWithoutCommit)], false) }
+    }
+
+    private func finish(_ clients: [ControlSocket.Client], with lines: [String], _ result: Bool) {
+        for client in clients {
+            client.send(lines.map(Console.escaped))
+            client.finish(result)
+        }
+    }
+
+    private func finishTakeOver(at now: Instant) {
+        let isWriter: Bool = replica.record.isWriter && replica.store.isWritable
+        let text: String =
+            if isWriter {
+                "\(path) is the writer; programs that have it open must open it again to write"
+            } else if replica.record.isSuccessor {
+                "the former writer has stopped writing, but its last changes have not arrived; this becomes the writer "
+                    + "when they do, or with --force"
+            } else if replica.isDamaged {
+                "this file is damaged, so it cannot become the writer before it is repaired; choose another one"
+            } else if !replica.record.hasContents {
+                "this file has never had the writer's contents, so it cannot become the writer"
+            } else {
+                "the writer has not handed its role over: it is unreachable, or in a long transaction; try again, or "
+                    + "do without its last changes with --force"
+            }
+        finish(exchange(&takingOver, with: []), with: [text] + (error(at: now).map { [$0] } ?? []), isWriter)
+    }
+
+    private func finishVerification(at now: Instant) {
+        guard let (question, deadline, clients) = verification else { return }
+        let followers: [Replica<SQLiteStore>.Peer] = replica.peers.values.filter { !replica.isForeign($0) }
+        let isEqual: Bool =
+            replica.record.isWriter
+            ? !followers.isEmpty && followers.allSatisfy { replica.hasAnswered(question, peer: $0) }
+            : replica.hasAnswered(question)
+        guard isEqual || now >= deadline else { return }
+        var lines: [String] = [isEqual ? "equal to the writer's file" : "not verified: no writer has answered"]
+        if replica.record.isWriter {
+            lines = followers.map {
+                "\($0.node): \(replica.hasAnswered(question, peer: $0) ? "equal" : "not verified")"
+            }
+            if lines.isEmpty { lines = ["not verified: no follower is known"] }
+        }
+        verification = nil
+        finish(clients, with: lines + (isEqual ? [] : error(at: now).map { [$0] } ?? []), isEqual)
+    }
+}

@@ -1,0 +1,136 @@
+import MeshCore
+
+/// Fetching pages. A follower has one transfer in progress, so its file never goes back within a term.
+extension Replica {
+    struct Download {
+        let source: UInt64
+        let spool: Store.Spool
+        /// The checksum that the source had announced, and the questions that were open, when it began.
+        let announced: UInt64
+        let questions: [UInt64]
+        /// The last request, and when it was sent.
+        var request: ReplicaMessage.Request
+        var requestedAt: Instant = .zero
+        var transfer: Transfer?
+        var receivedCount: Int = 0
+        var retry: (time: Instant, pause: Interval) = (.zero, Replica.retryPauses.first)
+        /// Whether the pages were checked, and the present contents saved if necessary.
+        var isPrepared: Bool = false
+    }
+
+    /// The first and the longest wait for a chunk; the first allows for a link of 64 KB per second.
+    fileprivate static var retryPauses: (first: Interval, last: Interval) { (.seconds(1), .seconds(16)) }
+    /// The time for which one window may occupy a link; a part of the shortest election timeout that nodes have.
+    private static var windowTime: Interval { .milliseconds(100) }
+
+    /// The bytes of the transfer in progress.
+    package var progress: (received: Int, total: Int)? {
+        download.flatMap { download in download.transfer.map { (download.receivedCount, $0.byteCount) } }
+    }
+
+    mutating func advanceDownload(at now: Instant) throws(Store.Failure) {
+        guard !record.isWriter, !store.isWritable else { return }
+        if download?.request.checksum != checksum { download = nil }
+        if let download {
+            if download.receivedCount == download.transfer?.byteCount {
+                try install(download, at: now)
+            } else if now >= download.retry.time {
+                self.download?.retry.pause = min(download.retry.pause * 2, Self.retryPauses.last)
+                requestMore(chunkCount: 1, at: now)
+            }
+        }
+        guard download == nil, now >= nextDownload, let source = source(at: now) else { return }
+        let isInDoubt: Bool = record.hasOwnChanges || isDamaged || syncedAt == nil || !questions.open.isEmpty
+        let announced: UInt64 = peers[source]?.status.checksum ?? 0
+        guard isInDoubt || announced != checksum && announced != fetchedFor else { return }
+        download = Download(
+            source: source, spool: try store.spool(of: []), announced: announced, questions: questions.open,
+            request: ReplicaMessage.Request(id: store.randomNumber(), checksum: checksum))
+        requestMore(chunkCount: 2, at: now)
+    }
+
+    private func source(at now: Instant) -> UInt64? {
+        peers.keys.first { member in
+            guard let peer = peers[member], isReachable(peer, at: now), peer.term == record.term else { return false }
+            return record.isSuccessor ? peer.status.checksum == record.term.base : peer.status.isWriter
+        }
+    }
+
+    private mutating func requestMore(chunkCount: Int, at now: Instant) {
+        guard var current = download else { return }
+        (current.request.offset, current.request.chunkCount) = (current.receivedCount, chunkCount)
+        (current.requestedAt, current.retry.time) = (now, now + current.retry.pause)
+        download = current
+        send(.request(current.request), to: current.source)
+    }
+
+    /// Begins again with a summary, under a new id so that no late chunk is mistaken for one of the new transfer.
+    mutating func restartDownload(_ id: UInt64, at now: Instant) {
+        guard let former = download, former.request.id == id else { return }
+        guard former.transfer == nil else { return download = nil }
+        let request: ReplicaMessage.Request = .init(
+            id: store.randomNumber(), checksum: checksum, summary: table.summary)
+        download?.request = request
+        requestMore(chunkCount: 2, at: now)
+    }
+
+    mutating func take(_ bytes: Bytes, at offset: Int, of transfer: Transfer, _ id: UInt64, _ now: Instant)
+        throws(Store.Failure)
+    {
+        guard var current = download, current.request.id == id, offset == current.receivedCount,
+            offset + bytes.count <= transfer.byteCount
+        else { return }
+        // A source that has restarted may have made another transfer for a repeated request.
+        guard current.transfer ?? transfer == transfer else { return download = nil }
+        suspendDownloads(at: now)
+        try store.append(bytes.storage, to: current.spool)
+        (current.transfer, current.request.summary) = (transfer, nil)
+        current.receivedCount += bytes.count
+        current.retry = (now + Self.retryPauses.first, Self.retryPauses.first)
+        (download, nextDownload) = (current, now)
+        let count: Int = current.request.chunkCount
+        guard current.receivedCount < transfer.byteCount,
+            current.receivedCount >= current.request.offset + count * ReplicaMessage.chunkSize
+        else { return }
+        if let patience = attempt?.patience { attempt?.deadline = now + patience }
+        let isFast: Bool = now - current.requestedAt < Self.windowTime
+        requestMore(chunkCount: isFast ? min(2 * count, ReplicaMessage.windowLimit) : max(2, count / 2), at: now)
+    }
+
+    /// Precedes work on the disk, so that a failure ends the download, and the next does not follow at once.
+    private mutating func suspendDownloads(at now: Instant) { (download, nextDownload) = (nil, now + Self.silence) }
+
+    private mutating func install(_ complete: Download, at now: Instant) throws(Store.Failure) {
+        guard let transfer = complete.transfer else { return }
+        suspendDownloads(at: now)
+        var current: Download = complete
+        if transfer.checksum != checksum {
+            if !current.isPrepared, try !prepare(for: transfer, in: current.spool) {
+                return notices.append(.damagedTransfer)
+            }
+            current.isPrepared = true
+            guard try store.install(current.spool, of: transfer) else { return download = current }
+            try refresh(at: now)
+            guard checksum == transfer.checksum else { return notices.append(.damagedTransfer) }
+        }
+        try change { ($0.hasOwnChanges, $0.hasContents, $0.lineage) = (false, true, transfer.lineage) }
+        if exchange(&syncedAt, with: now) == nil { notices.append(.synced) }
+        (nextDownload, isDamaged) = (now, false)
+        fetchedFor = current.announced
+        questions.open.removeAll { current.questions.contains($0) }
+        questions.answered = Array((questions.answered + current.questions).suffix(ReplicaMessage.questionLimit))
+    }
+
+    /// Checks the pages, and saves whatever they may destroy.
+    private mutating func prepare(for transfer: Transfer, in spool: Store.Spool) throws(Store.Failure) -> Bool {
+        let pages: [PageChanges.Page] = try store.hashes(in: spool, pageSize: transfer.pageSize)
+        guard table.checksum(with: pages, pageCount: transfer.pageCount) == transfer.checksum else { return false }
+        let isContinued: Bool = transfer.isContinuation || transfer.lineage == record.lineage && !record.hasOwnChanges
+        // A file with one page has no table.
+        guard !isContinued, table.pageCount > 1 else { return true }
+        // A writer whose file has shrunk unseen may have been restored or emptied by mistake.
+        let isPermanent: Bool = record.hasOwnChanges || transfer.pageCount * transfer.pageSize < byteCount
+        notices.append(.keptCopy(name: try store.keepCopy(isPermanent: isPermanent), isPermanent: isPermanent))
+        return true
+    }
+}

@@ -1,0 +1,102 @@
+package import MeshCore
+
+/// Moving the role of the writer, and comparing the files.
+extension Replica {
+    /// A follower's attempt to become the writer.
+    struct TakeOver: Sendable {
+        /// Once this is answered, little remains to be fetched while nobody can write.
+        let question: UInt64
+        let forces: Bool
+        let patience: Interval
+        var deadline: Instant
+        var nextRequest: Instant = .zero
+    }
+
+    /// Whether the outcome of ``takeOver(forcing:at:)`` is still open.
+    package var isTakingOver: Bool { attempt != nil }
+
+    /// Asks the writer for its role. With `forcing`, a writer that does not hand it over soon is deposed.
+    package mutating func takeOver(forcing: Bool, at now: Instant) throws(Store.Failure) {
+        // Damage must be repaired while another member still decides what is right.
+        try rescan(at: now)
+        // Long enough to hear from a writer that runs, or for the longest transaction that applications wait for.
+        let patience: Interval = forcing ? Self.silence : .seconds(30)
+        let question: UInt64 = store.randomNumber()
+        attempt = TakeOver(question: question, forces: forcing, patience: patience, deadline: now + patience)
+        ask(question)
+    }
+
+    /// Stops asking. A request that is on its way may still be granted.
+    package mutating func cancelTakeOver() { attempt = nil }
+
+    mutating func advanceTakeOver(at now: Instant) throws(Store.Failure) {
+        if record.isSuccessor, checksum == record.term.base { try becomeWriter(in: record.term, isForced: false) }
+        guard let current = attempt else { return }
+        if record.isWriter, store.isWritable { return attempt = nil }
+        guard now < current.deadline else {
+            attempt = nil
+            guard current.forces, !record.isWriter, record.hasContents, !isDamaged else { return }
+            let term: Term = Term(
+                number: record.term.number + 1, writer: record.member, branch: store.randomNumber(), base: checksum)
+            return try becomeWriter(in: term, isForced: true)
+        }
+        guard record.term.writer != record.member, questions.answered.contains(current.question),
+            now >= current.nextRequest
+        else { return }
+        attempt?.nextRequest = now + .milliseconds(250)
+        send(.takeOver, to: record.term.writer)
+    }
+
+    private mutating func becomeWriter(in term: Term, isForced: Bool) throws(Store.Failure) {
+        try change { record in
+            (record.term, record.isWriter, record.hasOwnChanges, record.hasContents) = (term, true, false, true)
+            if isForced { record.lineage = term.branch }
+        }
+        (download, questions.open) = (nil, [])
+        notices.append(.becameWriter(isForced: isForced))
+    }
+
+    /// Ends the writes before it names the successor, so that no commit can follow the term's base.
+    mutating func handOver(to member: UInt64, at now: Instant) throws(Store.Failure) {
+        guard record.isWriter, let node = peers[member]?.node, try store.setWritable(false) else { return }
+        try refresh(at: now)
+        let term: Term = Term(
+            number: record.term.number + 1, writer: member, branch: record.term.branch, base: checksum)
+        try change { ($0.term, $0.isWriter) = (term, false) }
+        questions.own = 0
+        notices.append(.handedOver(to: node))
+    }
+
+    mutating func adopt(_ term: Term, at now: Instant) throws(Store.Failure) {
+        let wasWriter: Bool = record.isWriter
+        try change { record in
+            // Even a follower may be the only one that has received the last commits of a deposed writer.
+            if wasWriter || record.hasContents && term.branch != record.term.branch { record.hasOwnChanges = true }
+            (record.term, record.isWriter) = (term, false)
+        }
+        (download, syncedAt, questions.own) = (nil, nil, 0)
+        if wasWriter { notices.append(.deposed) }
+        try enforceRole(at: now)
+    }
+
+    // MARK: - Verification
+
+    /// Begins to compare the files afresh, and returns the question for ``hasAnswered(_:peer:)``.
+    ///
+    /// - Returns: `nil` if this is the writer, and its own file is in doubt.
+    package mutating func verify(at now: Instant) throws(Store.Failure) -> UInt64? {
+        if try !rescan(at: now), record.isWriter { return nil }
+        let question: UInt64 = store.randomNumber()
+        if record.isWriter { questions.own = question } else { ask(question) }
+        return question
+    }
+
+    /// Whether this member, or a peer, has been equal to the writer at some commit after a question.
+    package func hasAnswered(_ question: UInt64, peer: Peer? = nil) -> Bool {
+        (peer?.status.answered ?? questions.answered).contains(question)
+    }
+
+    mutating func ask(_ question: UInt64) {
+        questions.open = Array((questions.open + [question]).suffix(ReplicaMessage.questionLimit))
+    }
+}

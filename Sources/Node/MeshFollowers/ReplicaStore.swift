@@ -1,0 +1,52 @@
+/// The file of a ``Replica``, and its temporary files. It decides nothing.
+///
+/// All reads are of a *snapshot*: the file at one commit, which only ``readChanges(rescanning:)`` advances.
+package protocol ReplicaStore {
+    associatedtype Failure: Error
+    /// Pages on their way to or from another member.
+    associatedtype Spool
+
+    /// Whether applications could write to the file at the snapshot.
+    var isWritable: Bool { get }
+
+    /// Advances the snapshot to the latest commit, and returns what may have changed; `nil` if nothing has.
+    ///
+    /// - Parameter rescanning: Returns all pages of the present snapshot instead.
+    mutating func readChanges(rescanning: Bool) throws(Failure) -> PageChanges?
+    /// Allows or forbids all writes of applications, durably. Returns `false` while one has the write lock.
+    mutating func setWritable(_ isWritable: Bool) throws(Failure) -> Bool
+
+    /// Returns a spool with some pages, or an empty one.
+    func spool(of pages: [UInt32]) throws(Failure) -> Spool
+    func byteCount(of spool: Spool) -> Int
+    func read(_ range: Range<Int>, of spool: Spool) throws(Failure) -> [UInt8]
+    func append(_ bytes: [UInt8], to spool: Spool) throws(Failure)
+    /// Returns the hashes of the pages in a spool.
+    func hashes(in spool: Spool, pageSize: Int) throws(Failure) -> [PageChanges.Page]
+    /// Commits the pages of a spool, atomically and durably. Returns `false` while the file is locked.
+    mutating func install(_ spool: Spool, of transfer: Transfer) throws(Failure) -> Bool
+
+    /// Saves the snapshot as a database of its own, and returns its name.
+    ///
+    /// - Parameter isPermanent: If false, the copy is deleted after a few more such ones.
+    func keepCopy(isPermanent: Bool) throws(Failure) -> String
+    /// Stores the record durably.
+    mutating func save(_ record: RoleRecord) throws(Failure)
+    func randomNumber() -> UInt64
+}
+
+/// The size of a file, and the hashes of some of its pages.
+package struct PageChanges: Sendable {
+    /// Pages are numbered from 1. A hash depends on the number too.
+    package typealias Page = (number: UInt32, hash: UInt64)
+
+    package var pageSize: Int
+    package var pageCount: Int
+    /// In ascending order, and with all pages by which the file has grown.
+    package var pages: [Page]
+    package var changesSchema: Bool
+
+    package init(pageSize: Int, pageCount: Int, pages: [Page], changesSchema: Bool) {
+        (self.pageSize, self.pageCount, self.pages, self.changesSchema) = (pageSize, pageCount, pages, changesSchema)
+    }
+}

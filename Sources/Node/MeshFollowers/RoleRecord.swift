@@ -1,0 +1,54 @@
+package import MeshCore
+
+/// What a member remembers across restarts. It cannot be in the database, whose pages are the same everywhere.
+///
+/// Invariants: ``isWriter`` implies that ``term`` names ``member``, and that ``hasOwnChanges`` is false.
+package struct RoleRecord: Equatable, Sendable {
+    /// A random number that identifies this copy of the database.
+    package private(set) var member: UInt64
+    /// A random number that the first writer has chosen; 0 until a follower has heard of it.
+    package internal(set) var database: UInt64 = 0
+    package internal(set) var term: Term = Term()
+    /// A random number for a series of commits that were all seen to continue each other, by one writer or by several
+    /// in turn. A file loses nothing if it takes later contents of its own lineage.
+    package internal(set) var lineage: UInt64 = 0
+    /// Whether the member has begun to write in its term.
+    package internal(set) var isWriter: Bool = false
+    /// Whether the file may have changes that the writer has never had.
+    package internal(set) var hasOwnChanges: Bool = false
+    /// Whether the file has ever had the contents of a writer.
+    package internal(set) var hasContents: Bool = false
+
+    /// Creates the record of a new follower.
+    package init(member: UInt64) { self.member = member }
+
+    /// Creates the record of a new database's first writer.
+    package init(member: UInt64, founding database: UInt64) {
+        self.member = member
+        self.database = database
+        term = Term(number: 1, writer: member, branch: database)
+        (isWriter, hasContents) = (true, true)
+    }
+
+    /// Makes this the record of a follower, because its file is not the one for which it was written.
+    package mutating func becomeCopy(member new: UInt64, isEmpty: Bool) {
+        (member, isWriter, hasOwnChanges, hasContents) = (new, false, true, hasContents && !isEmpty)
+    }
+
+    /// Whether the role was handed to this member, which has yet to fetch the last changes.
+    package var isSuccessor: Bool { term.writer == member && !isWriter }
+
+    package func encode(into output: inout WireWriter) {
+        output.fixed64(member)
+        output.fixed64(database)
+        term.encode(into: &output)
+        output.fixed64(lineage)
+        for flag in [isWriter, hasOwnChanges, hasContents] { output.flag(flag) }
+    }
+
+    package init(from reader: inout WireReader) throws(WireError) {
+        (member, database, term) = (try reader.fixed64(), try reader.fixed64(), try Term(from: &reader))
+        lineage = try reader.fixed64()
+        (isWriter, hasOwnChanges, hasContents) = (try reader.flag(), try reader.flag(), try reader.flag())
+    }
+}

@@ -1,0 +1,152 @@
+import Glibc
+import MeshCore
+package import MeshFollowers
+
+/// The SQLite file of a `Replica`. A spool holds the number of each page in four bytes, followed by the page.
+package final class SQLiteStore: ReplicaStore {
+    /// What follows the database's path in the names of its copies; a number follows each.
+    package static let copySuffixes: (permanent: String, previous: String) = ("-mesh-kept-", "-mesh-previous-")
+    /// How many copies stay of those that are not permanent; a guess at the restarts before somebody notices a mistake.
+    private static let previousCount: Int = 3
+
+    private let path: String
+    private let saveRecord: (RoleRecord) throws(PageFailure) -> Void
+    /// `nil` after a failure to open it again.
+    private var opened: PageFile?
+    private var schemaCookie: UInt32?
+    private var reportedPageCount: Int = 0
+    package private(set) var isWritable: Bool = false
+
+    /// Opens or creates a database, and puts it into WAL mode.
+    package init(_ path: String, saving: @escaping (RoleRecord) throws(PageFailure) -> Void) throws(PageFailure) {
+        self.path = path
+        saveRecord = saving
+        opened = try PageFile(path)
+    }
+
+    private var file: PageFile {
+        get throws(PageFailure) {
+            let file: PageFile = if let opened { opened } else { try PageFile(path) }
+            opened = file
+            return file
+        }
+    }
+
+    /// Whether the database has the triggers with which several writers share tables.
+    package func sharesTables() throws(PageFailure) -> Bool {
+        try file.control.run("SELECT 1 FROM sqlite_schema WHERE type = 'trigger' AND sql GLOB '*mesh_notes*'") != nil
+    }
+
+    package func readChanges(rescanning: Bool) throws(PageFailure) -> PageChanges? {
+        let file: PageFile = try file
+        try file.checkIsInPlace()
+        if rescanning {
+            file.changed = nil
+        } else {
+            try file.advance()
+            // A full disk must not keep the commits from the followers.
+            try? file.checkpointIfDue()
+        }
+        guard file.changed?.isEmpty != true || file.pageCount != reportedPageCount else { return nil }
+        var pages: [PageChanges.Page] = []
+        for number in file.changed?.sorted() ?? (0..<file.pageCount).map({ UInt32($0 + 1) })
+        where number <= file.pageCount {
+            pages.append((number, Page.hash(try file.read(number), number: number)))
+        }
+        let first: [UInt8] = try file.read(1)
+        let cookie: UInt32 = first.word(at: Page.schemaCookie)
+        let changesSchema: Bool = exchange(&schemaCookie, with: cookie) != cookie || file.changed == nil
+        isWritable = first[Page.writeVersion] <= Page.versions.writable
+        (file.changed, reportedPageCount) = ([], file.pageCount)
+        return PageChanges(
+            pageSize: file.pageSize, pageCount: file.pageCount, pages: pages, changesSchema: changesSchema)
+    }
+
+    package func setWritable(_ isWritable: Bool) throws(PageFailure) -> Bool {
+        let file: PageFile = try file
+        guard var writer = try file.beginWriting() else { return false }
+        var first: [UInt8] = try file.read(1)
+        first[Page.writeVersion] = isWritable ? Page.versions.writable : Page.versions.readOnly
+        try writer.append(first, number: 1, committing: file.pageCount)
+        return true
+    }
+
+    // MARK: - Spools
+
+    package func spool(of pages: [UInt32]) throws(PageFailure) -> SpoolFile {
+        let spool: SpoolFile = try SpoolFile(at: path + "-mesh-spool")
+        for number in pages { try spool.append(number.bigEndianBytes + file.read(number)) }
+        return spool
+    }
+
+    package func byteCount(of spool: SpoolFile) -> Int { spool.byteCount }
+
+    package func read(_ range: Range<Int>, of spool: SpoolFile) throws(PageFailure) -> [UInt8] { try spool.read(range) }
+
+    package func append(_ bytes: [UInt8], to spool: SpoolFile) throws(PageFailure) { try spool.append(bytes) }
+
+    private func entry(_ index: Int, of spool: SpoolFile, pageSize: Int) throws(PageFailure) -> (UInt32, [UInt8]) {
+        let bytes: [UInt8] = try spool.read(index * (4 + pageSize)..<(index + 1) * (4 + pageSize))
+        return (bytes.word(at: 0), Array(bytes[4...]))
+    }
+
+    package func hashes(in spool: SpoolFile, pageSize: Int) throws(PageFailure) -> [PageChanges.Page] {
+        try (0..<spool.byteCount / (4 + pageSize)).map { index throws(PageFailure) in
+            let (number, page) = try entry(index, of: spool, pageSize: pageSize)
+            return (number, Page.hash(page, number: number))
+        }
+    }
+
+    package func install(_ spool: SpoolFile, of transfer: Transfer) throws(PageFailure) -> Bool {
+        if try file.pageSize != transfer.pageSize { try recreate(pageSize: transfer.pageSize) }
+        let file: PageFile = try file
+        guard var writer = try file.beginWriting() else { return false }
+        var first: [UInt8] = try file.read(1)
+        // Only a cookie that it has never seen makes every open connection read the schema again.
+        let cookie: UInt32 = first.word(at: Page.schemaCookie) &+ (transfer.changesSchema ? 1 : 0)
+        for index in 0..<spool.byteCount / (4 + transfer.pageSize) {
+            let (number, page) = try entry(index, of: spool, pageSize: transfer.pageSize)
+            if number == 1 { first = page } else { try writer.append(page, number: number, committing: nil) }
+        }
+        first[Page.writeVersion] = Page.versions.readOnly
+        first.setWord(cookie, at: Page.schemaCookie)
+        try writer.append(first, number: 1, committing: transfer.pageCount)
+        return true
+    }
+
+    /// Replaces the file by an empty one, because the size of the pages cannot change in WAL mode.
+    private func recreate(pageSize: Int) throws(PageFailure) {
+        let isEmpty: Bool = try opened.take()?.removeAll() == true
+        opened = try PageFile(path, newPageSize: pageSize)
+        guard isEmpty else {
+            throw PageFailure("the writer's pages have another size; close the programs that have this file open")
+        }
+        _ = try setWritable(false)
+    }
+
+    // MARK: - Other files
+
+    package func keepCopy(isPermanent: Bool) throws(PageFailure) -> String {
+        var count: Int = 1
+        while isPermanent, unsafe access(path + Self.copySuffixes.permanent + "\(count)", F_OK) == 0 { count += 1 }
+        let prefix: String = path + (isPermanent ? Self.copySuffixes.permanent : Self.copySuffixes.previous)
+        let temporary: String = path + "-mesh-copy"
+        defer { _ = unsafe unlink(temporary) }
+        let copy: SpoolFile = try SpoolFile(at: temporary, keepsName: true)
+        for index in 0..<(try file.pageCount) {
+            var page: [UInt8] = try file.read(UInt32(index + 1))
+            // With a rollback journal, reading the copy creates no further files.
+            if index == 0 { (page[Page.writeVersion], page[Page.writeVersion + 1]) = (1, 1) }
+            try copy.append(page)
+        }
+        for number in (1..<Self.previousCount).reversed() where !isPermanent {
+            _ = unsafe rename(prefix + "\(number)", prefix + "\(number + 1)")
+        }
+        try copy.finish(as: prefix + "\(count)")
+        return prefix + "\(count)"
+    }
+
+    package func save(_ record: RoleRecord) throws(PageFailure) { try saveRecord(record) }
+
+    package func randomNumber() -> UInt64 { .random(in: 1 ... .max) }
+}

@@ -1,0 +1,104 @@
+"""Runs a database with one writer through generated faults and hand-overs, and reports the runs that lose a commit."""
+
+import argparse
+import json
+import pathlib
+import random
+import re
+import subprocess
+import sys
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+
+from tables_campaign import ENVIRONMENT, FAULTS, prepare
+
+APPLICATION = "/usr/bin/python3 -S $MESH_FILES/ledger.py"
+# The seconds at which the faults and the writes end. The rest outlasts a hand-over that waits for its writer.
+CALM, STOP, AUDIT = 18, 20, 32
+
+
+def scenario(seed, files):
+    """Returns the scenario of a seed, its number of hosts, and whether hand-overs may be forced."""
+    rng = random.Random(seed)
+    hosts, forces = [f"n{number}" for number in range(1, rng.choice([2, 3]) + 1)], seed % 2 == 0
+    timeline, time = [], 2000
+    while (time := time + rng.randint(300, 2500)) + (length := rng.choice([300, 1000, 7000])) < CALM * 1000:
+        timeline.append(f"at {time}ms  {rng.choice(FAULTS).format(host=rng.choice(hosts), length=length)}")
+        time += length
+    timeline += [f'at {STOP}s  run "touch /tmp/stop" on {host}' for host in hosts]
+    timeline += [f'at {AUDIT}s  run "{APPLICATION} audit" on {host}' for host in hosts]
+    role = "$([ $MESH_HOST = n1 ] && echo --writer || echo --follow)"
+    attach = f"$MESH_FILES/mesh-attach node app.db --name app {role}"
+    lines = [
+        f'scenario "One writer, seed {seed}"\nformat 2\nduration {AUDIT + 2}s\n\ncluster',
+        f'nodes {len(hosts)}\n  files "{files}"',
+        f'setup "umask 077; cp -r $MESH_FILES/{len(hosts)}/$MESH_HOST node; [ $MESH_HOST != n1 ] || {APPLICATION} create"',
+        f'run process "$MESH_FILES/mesh node run node & {attach} & {APPLICATION} run {"force" * forces} && wait"',
+    ]
+    text = "\n  ".join(lines) + "\n\ndisk\n  torn-writes on\n\ntimeline\n  " + "\n  ".join(timeline) + "\n"
+    return text, len(hosts), forces
+
+
+def judge(events, hosts, forces):
+    """Returns the violations in the journals of all hosts."""
+    audits = [event for event in events if event["event"] == "audit"]
+    committed = {event["value"] for event in events if event["event"] == "committed"}
+    if len(audits) != hosts or not committed:
+        return ["untested: a host was not audited, or nothing was committed"]
+    files = [content for audit in audits for path, content in audit["contents"].items() if forces or path == "app.db"]
+    refusals = {event["text"] for event in events if event["event"] == "refused"}
+    checks = {
+        "torn: a reader has seen no whole commit": all(event.get("is_whole", True) for event in events),
+        "damaged: a file has no whole commit": all(is_whole for _, is_whole in files),
+        "diverged: the files differ": len({tuple(audit["contents"]["app.db"][0]) for audit in audits}) == 1,
+        "lost: a commit is in no file": committed <= {value for values, _ in files for value in values},
+        "roles: there is not one writer": sum(audit["status"]["role"] == "writer" for audit in audits) == 1,
+        f"refused: {sorted(refusals)}": refusals <= {"attempt to write a readonly database"},
+    }
+    return [text for text, holds in checks.items() if not holds]
+
+
+def run(seed, files, out):
+    """Returns the violations of a seed, and its numbers of commits and of hand-overs."""
+    text, hosts, forces = scenario(seed, files)
+    with tempfile.NamedTemporaryFile("w", suffix=".mesh") as file:
+        print(text, file=file, flush=True)
+        command = [str(files / "mesh"), "replay", file.name, "--seed", str(seed), "--output"]
+        done = subprocess.run(command, env=ENVIRONMENT, capture_output=True, text=True, errors="replace", check=False)
+    events = [json.loads(line) for line in re.findall(r"^[\d.]+s n\d \| .*?journal (\{.*\})$", done.stdout, re.M)]
+    found = judge(events, hosts, forces)
+    # The scenario has no expectation of its own, so the simulator's best verdict is "unknown", with status 3.
+    found += [] if done.returncode in (0, 3) else [f"crash: the simulator has ended with {done.returncode}"]
+    found += ["crash: a program has failed"] if re.search("Traceback|Fatal error", done.stdout) else []
+    if found:
+        out.mkdir(parents=True, exist_ok=True)
+        (out / f"one-writer-{seed}.log").write_text(text + done.stdout + done.stderr)
+    return found, sum(event["event"] == "committed" for event in events), done.stdout.count("this is the writer now")
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="Tests/Integration/Tables/run --one-writer", description=__doc__)
+    parser.add_argument("--seeds", default="1..4", metavar="A..B", help="default: 1..4")
+    parser.add_argument("--build", type=pathlib.Path, required=True, help="the folder with mesh and mesh-attach")
+    parser.add_argument("--jobs", type=int, default=1, help="the number of runs at a time")
+    parser.add_argument("--out", type=pathlib.Path, default=".build/tables", help="the folder for failures")
+    options = parser.parse_args()
+    first, _, last = options.seeds.partition("..")
+    seeds, failures, commits, hand_overs = range(int(first), int(last or first) + 1), 0, 0, 0
+    with (
+        tempfile.TemporaryDirectory() as folder,
+        tempfile.TemporaryDirectory() as no_packages,
+        ThreadPoolExecutor(options.jobs) as pool,
+    ):
+        prepare(pathlib.Path(folder), options.build, pathlib.Path(no_packages))
+        results = pool.map(partial(run, files=pathlib.Path(folder), out=options.out), seeds)
+        for seed, (found, *counts) in zip(seeds, results, strict=True):
+            print(f"seed {seed}: " + (f"FAILED, see {options.out}: {'; '.join(found)}" if found else "held"), flush=True)
+            failures, commits, hand_overs = failures + bool(found), commits + counts[0], hand_overs + counts[1]
+    print(f"{len(seeds) - failures} held, {failures} failed, with {commits} commits and {hand_overs} hand-overs")
+    return 1 if failures or not hand_overs else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

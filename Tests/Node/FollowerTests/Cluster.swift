@@ -1,0 +1,113 @@
+import CSQLite
+import FoundationEssentials
+import Glibc
+import MeshCore
+import MeshFollowers
+import SQLitePages
+import Testing
+
+/// Replicas of real files, with a virtual clock and a network that loses, repeats and reorders messages.
+final class Cluster {
+    final class Machine {
+        let node: NodeID
+        let path: String
+        var saved: RoleRecord
+        var replica: Replica<SQLiteStore>?
+        var notices: [ReplicaNotice] = []
+        var isCutOff = false
+        /// A connection that stays open, with whatever it has cached.
+        var reader: Application?
+
+        init(_ number: Int, in folder: String) {
+            node = NodeID(UInt64(number))
+            path = "\(folder)/\(number).db"
+            saved = number == 1 ? RoleRecord(member: 1, founding: 77) : RoleRecord(member: UInt64(number))
+        }
+
+        /// Overwrites the end of the last page behind SQLite's back, as a failing disk does.
+        func damage() throws {
+            try Application(path).run("PRAGMA wal_checkpoint")
+            try replica?.advance(at: .zero)
+            let file = unsafe open(path, O_WRONLY)
+            // Closing it would release the locks of this process.
+            #expect(unsafe pwrite(file, "damaged", 7, lseek(file, -7, SEEK_END)) == 7)
+        }
+
+        var keptCopies: [String] {
+            notices.compactMap { if case .keptCopy(let name, true) = $0 { name } else { nil } }
+        }
+    }
+
+    let folder = FileManager.default.temporaryDirectory.path + "/mesh-followers-\(UUID())"
+    private(set) var machines: [Machine] = []
+    private(set) var now = Instant.zero
+    var lossPercent = 0
+    /// Changes a message on its way.
+    var tamper: (inout [UInt8]) -> Void = { _ in }
+    private var inFlight: [(content: [UInt8], from: Machine, to: Machine)] = []
+    private let random: Random
+    private var drawCount: UInt64 = 0
+
+    init(seed: UInt64, size: Int) throws {
+        random = Random(seed: seed)
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+        machines = (1...size).map { Machine($0, in: folder) }
+    }
+
+    deinit {
+        for machine in machines { (machine.replica, machine.reader) = (nil, nil) }
+        try? FileManager.default.removeItem(atPath: folder)
+    }
+
+    func draw(_ bound: Int) -> Int {
+        drawCount += 1
+        return Int(Random.number(below: UInt64(bound), from: random.bits(1, drawCount)))
+    }
+
+    func pick<Element>(_ elements: [Element]) -> Element { elements[draw(elements.count)] }
+
+    func start(_ machine: Machine) throws {
+        guard machine.replica == nil else { return }
+        let store = try SQLiteStore(machine.path) { [unowned machine] in machine.saved = $0 }
+        machine.replica = try Replica(store, record: machine.saved, at: now)
+    }
+
+    func step() throws {
+        now = now + .milliseconds(50)
+        for message in exchange(&inFlight, with: []) where !message.from.isCutOff && !message.to.isCutOff {
+            let fate = draw(100)
+            // A message that stays in flight is late, or arrives twice.
+            if (lossPercent..<3 * lossPercent).contains(fate) { inFlight.append(message) }
+            guard fate >= 2 * lossPercent else { continue }
+            var content = message.content
+            tamper(&content)
+            try message.to.replica?.receive(content, from: message.from.node, at: now)
+        }
+        for machine in machines {
+            try machine.replica?.advance(at: now)
+            machine.notices += machine.replica?.notices ?? []
+            for (content, node) in machine.replica?.outgoing ?? [] {
+                inFlight += machines.filter { $0.node == node ?? $0.node }.map { (content, machine, $0) }
+            }
+            machine.replica?.notices = []
+            machine.replica?.outgoing = []
+        }
+    }
+
+    func run(steps: Int) throws { for _ in 0..<steps { try step() } }
+
+    /// Starts and connects all machines, and runs until all have the contents of one writer.
+    func settle(sourceLocation: SourceLocation = #_sourceLocation) throws {
+        for machine in machines {
+            machine.isCutOff = false
+            try start(machine)
+        }
+        for _ in 0..<2_000 {
+            try step()
+            let isEqual = Set(machines.map { $0.replica?.checksum }).count == 1
+            let isOpen = machines.contains { $0.replica?.isTakingOver == true || $0.saved.hasOwnChanges }
+            if isEqual, !isOpen, machines.count(where: \.saved.isWriter) == 1 { return }
+        }
+        Issue.record("no agreement: \(machines.map(\.saved))", sourceLocation: sourceLocation)
+    }
+}
