@@ -34,9 +34,9 @@ extension SharedDatabase {
     /// The columns for which the last remote change had another merge rule, as in `notes.views`.
     package var columnsWithOtherRules: [String] {
         get throws(TablesError) {
-            try withCurrentState { () throws(TablesError) in
+            try transactions.withCurrentState { () throws(TablesError) in
                 var names: [String] = []
-                for table in tables where table.description.presence == .present {
+                for table in catalog.tables where table.description.presence == .present {
                     for id in table.presentColumns where table.records[id].hasOtherRule {
                         names.append("\(table.name).\(table.columns[id].names.current)")
                     }
@@ -49,8 +49,8 @@ extension SharedDatabase {
     /// The shared columns that are counters or sets, or have a custom merge rule.
     package var columnsWithRules: [(table: String, column: String)] {
         get throws(TablesError) {
-            try withCurrentState {
-                tables.flatMap { table in
+            try transactions.withCurrentState {
+                catalog.tables.flatMap { table in
                     (table.layout?.fields ?? []).filter { $0.rule != .lastWriterWins }.map { (table.name, $0.name) }
                 }
             }
@@ -65,11 +65,11 @@ extension SharedDatabase {
     /// The remote changes that wait, in the order of their reasons.
     package var waitingChanges: [WaitingChanges] {
         get throws(TablesError) {
-            try withCurrentState { () throws(TablesError) in
+            try transactions.withCurrentState { () throws(TablesError) in
                 let batches = try connection.all("SELECT reason, count(*) FROM mesh_waiting GROUP BY reason").map {
                     WaitingChanges(reason: $0[0].string ?? "", count: Int($0[1].integer ?? 0), isForSchema: false)
                 }
-                let schema = Set(tables.flatMap(missingSchema)).map {
+                let schema = Set(catalog.tables.flatMap(missingSchema)).map {
                     WaitingChanges(reason: $0, count: 0, isForSchema: true)
                 }
                 return (batches + schema).sorted { $0.reason < $1.reason }
@@ -80,7 +80,7 @@ extension SharedDatabase {
     @_optimize(none)
     private func missingSchema(of table: Table) -> [String] {
         if table.description.presence == .awaited {
-            let namesake = sharedTable(named: table.name)
+            let namesake = catalog.sharedTable(named: table.name)
             let exists = namesake?.description.presence == .present || namesake?.obstacle != nil
             return [exists ? "the primary key of \(table.name)" : "the table \(table.name)"]
         }
@@ -98,8 +98,8 @@ extension SharedDatabase {
     package func backlog(for peer: SyncProgress) throws(TablesError) -> (
         batches: Int, oldest: HybridLogicalClock.Stamp?
     ) {
-        try withCurrentState { () throws(TablesError) in
-            let entries = try logEntries(after: peer)
+        try transactions.withCurrentState { () throws(TablesError) in
+            let entries = try parts.batchLog.logEntries(after: peer)
             return (entries.count, entries.map { $0.stamp }.min())
         }
     }
@@ -107,16 +107,7 @@ extension SharedDatabase {
     /// The rows that are kept out of their tables because they violate a constraint, with the reasons.
     public var parkedRows: [(table: String, row: [SQLValue], reason: String)] {
         get throws(TablesError) {
-            try withCurrentState { () throws(TablesError) in
-                var rows: [(table: String, row: [SQLValue], reason: String)] = []
-                for found in try connection.all("SELECT t, k, reason FROM mesh_parked") {
-                    guard let table = table(found[0].integer ?? 0), let layout = table.layout else { continue }
-                    let target = try TableWriter(self, table, layout).target(
-                        of: try row(EncodedKey(found[1]), of: table))
-                    rows.append((table.name, target.values, found[2].string ?? ""))
-                }
-                return rows
-            }
+            try transactions.withCurrentState { () throws(TablesError) in try parts.parking.allParkedRows() }
         }
     }
 
@@ -125,10 +116,10 @@ extension SharedDatabase {
     /// - Complexity: O(rows of the referring tables).
     package var orphans: [Orphan] {
         get throws(TablesError) {
-            try withCurrentState { () throws(TablesError) in
+            try transactions.withCurrentState { () throws(TablesError) in
                 var orphans: [Orphan] = []
-                for key in foreignKeys
-                where sharedTable(named: key.child) != nil || sharedTable(named: key.parent) != nil {
+                for key in catalog.foreignKeys
+                where catalog.sharedTable(named: key.child) != nil || catalog.sharedTable(named: key.parent) != nil {
                     guard let child = try TableDefinition(key.child, connection) else { continue }
                     let parent = try TableDefinition(key.parent, connection)
                     var conditions = key.childColumns.map { "child.\(quoted($0)) IS NOT NULL" }
@@ -154,4 +145,16 @@ extension SharedDatabase {
             }
         }
     }
+
+    /// The latest 10,000 values that lost to concurrent changes, oldest first.
+    ///
+    /// A later write to the cell resolves its conflict on all replicas.
+    public var conflicts: [Conflict] {
+        get throws(TablesError) {
+            try transactions.withCurrentState { () throws(TablesError) in try parts.conflictLog.readConflicts().open }
+        }
+    }
+
+    /// The end of the reason for parking a row whose unique value another row has.
+    package static var exclusionSuffix: String { ParkedRows.exclusionSuffix }
 }

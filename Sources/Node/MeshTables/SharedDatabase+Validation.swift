@@ -26,9 +26,10 @@ extension SharedDatabase {
     /// ``share(_:)`` accepts such a table, because released programs depend on that.
     @_optimize(none)
     package func checkKeyCollations(of requests: [SharedTable]) throws(TablesError) {
-        try withCurrentState { () throws(TablesError) in
+        try transactions.withCurrentState { () throws(TablesError) in
             for request in requests
-            where !tables.contains(where: { $0.isShared && $0.description.names.overlaps(Names(request.name)) }) {
+            where !catalog.tables.contains(where: { $0.isShared && $0.description.names.overlaps(Names(request.name)) })
+            {
                 if let error = try connection.collationErrors(for: request).first { throw error }
             }
         }

@@ -35,18 +35,18 @@ extension SharedDatabase {
     /// This takes the write lock only if it finds one.
     @discardableResult
     package func captureMissedChanges() throws(TablesError) -> Int {
-        let missed = try withCurrentState { () throws(TablesError) in
+        let missed = try transactions.withCurrentState { () throws(TablesError) in
             var missed: [(table: Int64, key: [SQLValue])] = []
-            for table in tables where table.rival == nil {
-                missed += try differingKeys(of: table).map { (table.id, $0) }
+            for table in catalog.tables where table.rival == nil {
+                missed += try parts.capture.differingKeys(of: table).map { (table.id, $0) }
             }
             return missed
         }
         guard !missed.isEmpty else { return 0 }
-        try withTransaction { () throws(TablesError) in
-            let collector = ChangeCollector(self)
+        try transactions.withTransaction { () throws(TablesError) in
+            let collector = ChangeCollector(parts)
             for (id, key) in missed {
-                guard let table = table(id), table.key.count == key.count else { continue }
+                guard let table = catalog.table(id), table.key.count == key.count else { continue }
                 collector.rows(of: table).add(key)
                 transaction.touchedTables.insert(id)
             }
@@ -58,13 +58,13 @@ extension SharedDatabase {
     /// Returns the digests of all shared tables, and the batches that their content reflects.
     package func digests() throws(TablesError) -> (progress: SyncProgress, tables: [TableDigest]) {
         // A deferred change may let a parked row return, which peers have already seen happen.
-        if try withCurrentState({ () throws(TablesError) in try connection.hasRows("SELECT 1 FROM mesh_parked LIMIT 1")
+        if try transactions.withCurrentState({ () throws(TablesError) in try parts.parking.hasParkedRows
         }) {
-            try flushBookkeeping()
+            try transactions.flushBookkeeping()
         }
-        return try withCurrentState { () throws(TablesError) in
+        return try transactions.withCurrentState { () throws(TablesError) in
             var digests: [TableDigest] = []
-            for table in tables {
+            for table in catalog.tables {
                 guard let layout = table.layout, table.rival == nil else { continue }
                 var (count, sum): (Int, UInt64) = (0, 0)
                 try forEachHash(layout) { hash, _ in (count, sum) = (count + 1, sum &+ hash) }
@@ -79,8 +79,8 @@ extension SharedDatabase {
     /// The shared tables that have no digest, because they cannot be read, are being rebuilt or are paused.
     package var unreadableTables: [String] {
         get throws(TablesError) {
-            try withCurrentState { () throws(TablesError) in
-                tables.filter {
+            try transactions.withCurrentState { () throws(TablesError) in
+                catalog.tables.filter {
                     $0.rival != nil
                         || $0.layout == nil
                             && ($0.description.presence == .present || $0.isRebuilding || $0.obstacle != nil)
@@ -93,16 +93,18 @@ extension SharedDatabase {
     /// The tables that are paused, and what each waits for.
     package var pausedTables: [(table: String, reason: String)] {
         get throws(TablesError) {
-            try withCurrentState { tables.compactMap { table in table.pauseReason.map { (table.name, $0) } } }
+            try transactions.withCurrentState {
+                catalog.tables.compactMap { table in table.pauseReason.map { (table.name, $0) } }
+            }
         }
     }
 
     /// The shared tables that have rows with NULL in their key, which are not shared, and the number of those rows.
     package var unsharedRowCounts: [(table: String, count: Int)] {
         get throws(TablesError) {
-            try withCurrentState { () throws(TablesError) in
+            try transactions.withCurrentState { () throws(TablesError) in
                 var counts: [(table: String, count: Int)] = []
-                for table in tables {
+                for table in catalog.tables {
                     guard let definition = table.layout?.definition else { continue }
                     let count = try definition.nullKeyCount(connection)
                     if count > 0 { counts.append((table.name, count)) }
@@ -114,8 +116,8 @@ extension SharedDatabase {
 
     /// Returns a hash of each row of a table, for set reconciliation with a replica.
     package func rowHashes(of table: String) throws(TablesError) -> [UInt64] {
-        try withCurrentState { () throws(TablesError) in
-            guard let layout = sharedTable(named: table)?.layout else { throw .noTable(table) }
+        try transactions.withCurrentState { () throws(TablesError) in
+            guard let layout = catalog.sharedTable(named: table)?.layout else { throw .noTable(table) }
             var hashes: [UInt64] = []
             try forEachHash(layout) { hash, _ in hashes.append(hash) }
             return hashes
@@ -128,26 +130,26 @@ extension SharedDatabase {
     /// for any row at any time.
     @discardableResult
     package func resend(_ hashes: Set<UInt64>, of table: String) throws(TablesError) -> [[SQLValue]] {
-        let keys = try withCurrentState { () throws(TablesError) in
-            guard let layout = sharedTable(named: table)?.layout else { throw .noTable(table) }
+        let keys = try transactions.withCurrentState { () throws(TablesError) in
+            guard let layout = catalog.sharedTable(named: table)?.layout else { throw .noTable(table) }
             var keys: [[SQLValue]] = []
             try forEachHash(layout) { hash, values in if hashes.contains(hash) { keys.append(layout.key(of: values)) } }
             return keys
         }
         guard !keys.isEmpty else { return [] }
-        try withTransaction { () throws(TablesError) in
-            guard let shared = sharedTable(named: table), shared.key.count == keys[0].count else {
+        try transactions.withTransaction { () throws(TablesError) in
+            guard let shared = catalog.sharedTable(named: table), shared.key.count == keys[0].count else {
                 throw .noTable(table)
             }
-            let collector = ChangeCollector(self)
+            let collector = ChangeCollector(parts)
             for key in keys { collector.rows(of: shared).add(key) }
             try collector.collect()
-            try publish()
-            transaction.draft.isRepair = true
+            try parts.batchLog.publish()
+            parts.batchLog.markDraftAsRepair()
             for key in keys {
-                guard let row = try shownRow(key, of: shared) else { continue }
-                try write(row.state.entries, to: row)
-                transaction.markChanged(row)
+                guard let row = try parts.store.shownRow(key, of: shared) else { continue }
+                try parts.editor.write(row.state.entries, to: row)
+                parts.store.markChanged(row)
             }
         }
         return keys

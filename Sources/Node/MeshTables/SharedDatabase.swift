@@ -15,42 +15,41 @@ public import MeshCore
 ///
 /// Other applications may write to the file concurrently, with any SQLite library. An instance must be used by one
 /// thread at a time; several instances may open the same file.
-public final class SharedDatabase {
-    // Only a `Rehearsal` replaces these three, and for its duration.
-    var connection: Connection
-    var hooks: ConnectionHooks
-    var wallClock: () -> Instant
-    /// Translates the time of a note, which the system clock gave it, to the ``wallClock``, whose time is `now`.
-    package var timeOfWrite: (_ note: Instant, _ now: Instant) -> Instant = SharedDatabase.timeOfWrite
-    let randomNumber: () -> UInt64
-    var sidecar: Sidecar
-    /// The author ID of this file's batches; a copied or restored file gets a new one, even while it is open.
-    public internal(set) var author = NodeID(0)
-
-    /// Whether local changes are collected without a write lock on the file, until ``flushBookkeeping()``.
-    package var defersBookkeeping: Bool = false
-    var journal: Journal?
-    /// Whether a first exchange, and many batches at once, are divided into several transactions.
-    package var worksInSlices: Bool = false
-    package var pace: Pace = Pace()
-    /// The most stored rows that one transaction has read and written while it held the write lock.
-    package var longestSlice: Int = 0
-
-    /// The tables for which rows are stored, and their stored form.
-    var tables: [Table] = []
-    var storedTables: [Int64: Bytes] = [:]
-    var foreignKeys: [ForeignKey] = []
-    var links: [TableLink] = []
-    /// SQLite's `schema_version` and the revision of `mesh_tables` when `tables` was loaded.
-    var loadedSchema: (version: Int64, revision: SQLValue)?
-    /// The state of the current transaction, or of the last one.
-    var transaction: Transaction = Transaction()
-    var committedProgress: SyncProgress = SyncProgress()
-    /// How often the file was found to lack batches that it had held, as it does after a restore.
-    package internal(set) var rewindCount: Int = 0
-    var notices: [String] = []
+public final class SharedDatabase: DatabasePart {
+    let parts: DatabaseParts
     /// SQLite's `data_version` at the last call of ``hasChanged()``.
     private var polledDataVersion: Int64?
+
+    var file: DatabaseFile { parts.file }
+    var catalog: Catalog { parts.catalog }
+    var transactions: Transactions { parts.transactions }
+
+    /// The author ID of this file's batches; a copied or restored file gets a new one, even while it is open.
+    public var author: NodeID { parts.clock.author }
+    /// How often the file was found to lack batches that it had held, as it does after a restore.
+    package var rewindCount: Int { parts.batchLog.rewindCount }
+
+    /// The settings of the file for work without the write lock; see ``DatabaseFile``.
+    package var defersBookkeeping: Bool {
+        get { file.defersBookkeeping }
+        set { file.defersBookkeeping = newValue }
+    }
+    package var worksInSlices: Bool {
+        get { file.worksInSlices }
+        set { file.worksInSlices = newValue }
+    }
+    package var pace: Pace {
+        get { file.pace }
+        set { file.pace = newValue }
+    }
+    package var longestSlice: Int {
+        get { file.longestSlice }
+        set { file.longestSlice = newValue }
+    }
+    package var timeOfWrite: (_ note: Instant, _ now: Instant) -> Instant {
+        get { parts.clock.timeOfWrite }
+        set { parts.clock.timeOfWrite = newValue }
+    }
 
     /// Opens a database, or creates an empty one.
     ///
@@ -87,17 +86,15 @@ public final class SharedDatabase {
         _ connection: Connection, lost: LostSidecar? = nil, clock: @escaping () -> Instant,
         randomNumber: @escaping () -> UInt64
     ) throws(TablesError) {
-        self.connection = connection
-        self.hooks = try ConnectionHooks(connection)
-        self.wallClock = clock
-        self.randomNumber = randomNumber
-        self.sidecar = Sidecar(database: connection.path)
+        self.parts = try DatabaseParts(connection, wallClock: clock, randomNumber: randomNumber)
         // Large batches with random keys touch most pages of two indices; the memory is released afterwards.
         try connection.run("PRAGMA temp_store = MEMORY; PRAGMA cache_size = -65536")
 
-        guard try withReadTransaction(collects: false, { () }) == nil else { return }
+        guard try parts.runner.withReadTransaction(collects: false, { () }) == nil else { return }
         let notes: [(table: Int64, values: [SQLValue])] = try lost?.counterNotes() ?? []
-        try withTransaction { () throws(TablesError) in try listRepeatableIncrements(notes) }
+        try transactions.withTransaction { () throws(TablesError) in
+            try parts.conflictLog.listRepeatableIncrements(notes)
+        }
     }
 
     /// Makes SQLite's allocations cheaper in a program that has not used it yet, and that reads no memory statistics.
@@ -114,29 +111,7 @@ public final class SharedDatabase {
     ///
     /// If `body` throws, the transaction is rolled back.
     public func write<Result>(_ body: (SharedDatabase) throws -> Result) throws -> Result {
-        guard !hooks.isInWrite else { return try body(self) }
-        try sidecar.checkDatabase()
-        // A migration may have removed the triggers.
-        if try connection.integer("PRAGMA schema_version") != loadedSchema?.version { try withCurrentState {} }
-        connection.enableTriggers(true)
-        try connection.run("BEGIN IMMEDIATE")
-        hooks.isInWrite = true
-        defer { hooks.isInWrite = false }
-        do {
-            let result = try body(self)
-            hooks.isInWrite = false
-            guard !connection.isIdle else { throw TablesError.ownTransaction }
-            try connection.run("COMMIT")
-            return result
-        } catch {
-            connection.rollBack()
-            switch error as? TablesError {
-            case .sqlite(mesh_refused_by_hook, _, _)?: throw TablesError.ownTransaction
-            case .sqlite(mesh_refused_by_trigger, let message, _)? where message.hasPrefix(CaptureTriggers.refusal):
-                throw TablesError.appendOnly(table: String(message.dropFirst(CaptureTriggers.refusal.count)))
-            case _: throw error
-            }
-        }
+        try transactions.withApplicationWrite { try body(self) }
     }
 
     /// Runs a statement, in its own transaction unless it is called within ``write(_:)``.
@@ -158,7 +133,7 @@ public final class SharedDatabase {
     ///
     /// This is cheap enough to call many times per second.
     public func hasChanged() throws(TablesError) -> Bool {
-        try sidecar.checkDatabase()
+        try file.sidecar.checkDatabase()
         let version = try connection.integer("PRAGMA data_version")
         defer { polledDataVersion = version }
         return version != polledDataVersion

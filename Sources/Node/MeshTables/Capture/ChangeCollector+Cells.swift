@@ -20,24 +20,24 @@ extension ChangeCollector {
 
     /// Adds the entries for a change of a counter, of which the original of a copied file may have sent a part.
     ///
-    /// The file's own part closes the former author's slot; see ``Transaction/Inheritance``.
+    /// Increments from before the copy count for the former author, and later ones for this one; see ``Inheritance``.
     private func addIncrement(
         of column: Int, from old: Int64, to new: Int64, _ state: RowState, tag: UInt64, to entries: inout [Entry]
     ) {
-        let inheritance: Transaction.Inheritance? = database.transaction.inheritance
+        let inheritance: Inheritance? = clock.inheritance
         func count(_ amount: Int64, _ version: WriteVersion) -> Entry {
             let version = version == inheritance?.version ? inheritance?.countVersion ?? version : version
             let own = state[column].first { $0.kind == .count && $0.version.author == version.author && $0.tag == tag }
             let total = SQLValue.integer((own?.value.integer ?? 0) &+ amount)
             return Entry(column: column, kind: .count, version: version, tag: tag, value: total)
         }
-        guard let inheritance, version.author == database.author else {
+        guard let inheritance, version.author == clock.author else {
             return entries.append(count(new &- old, version))
         }
         let inherited: Int64 = inheritedCounters.flatMap { ($0[column] ?? .integer(new)).integer } ?? old
         var former: Entry = count(inherited &- old, inheritance.version)
         if inherited != new {
-            // Of two files that close the slot, one with inherited increments may have them from the other.
+            // If two files close the slot, the one without inherited increments wins; the other may repeat its own.
             (former.isLive, former.rank) = (false, inherited == old ? .write : .backfill)
         }
         if inherited != old || inherited != new { entries.append(former) }
@@ -71,14 +71,14 @@ extension ChangeCollector {
         if field.rule == .counter, case .integer(let count) = value {
             // The counter starts at zero, unless it was shared earlier with another value and not deleted. A row that
             // is shared later may be a copy of this one, and so must not add to it.
-            let wasDeleted = try seen.has(.deletion, Entry.wholeRow) ? true : database.wasDeletedBefore(row)
+            let wasDeleted = try seen.has(.deletion, Entry.wholeRow) ? true : tombstones.wasDeletedBefore(row)
             let rank: Entry.Rank = wasDeleted ? .backfill : .preexisting
             entries.append(Entry(column: field.id, kind: .value, rank: rank, version: version, value: 0))
             return addIncrement(of: field.id, from: 0, to: count, RowState(), tag: tag, to: &entries)
         }
         entries.append(try entry(value, field))
         guard field.rule == .set else { return }
-        for element in try database.connection.elements(of: value) ?? [] {
+        for element in try connection.elements(of: value) ?? [] {
             entries.append(Entry(column: field.id, kind: .element, version: version, tag: tag, value: .text(element)))
         }
     }
@@ -92,13 +92,13 @@ extension ChangeCollector {
         let dropTime = row.table.records[field.id].dropTime
         if let winner, dropTime > .zero, winner.version.stamp <= dropTime || winner.rank == .declaredDefault {
             // Dropping a column and adding it again resets it, whether or not the drop was seen separately.
-            row[shown: field.id] = try database.value(of: field.id, rule: field.rule, in: row.state)
+            row[shown: field.id] = try store.value(of: field.id, rule: field.rule, in: row.state)
             if row[shown: field.id] != .some(value) { try addWrite(of: value, field, row, to: &entries) }
         } else {
             // A higher rank would replace the zero to which the increments of an inserted row are added.
             let isPlain = value == fill.frequent || row.state.has(.count, field.id)
             let first = try columnFill(value, declared: fill.declared, isPlain: isPlain, field, of: row.table)
-            guard let entry = try first.entry(for: row, isNoted: isNoted, isEdited: isEdited, in: database) else {
+            guard let entry = try first.entry(for: row, isNoted: isNoted, isEdited: isEdited, in: store) else {
                 return
             }
             entries.append(entry)
@@ -111,9 +111,9 @@ extension ChangeCollector {
         for field in layout.fields {
             guard let values = migrations[table.id]?.scan?.migration?.newColumns[field.id] else { continue }
             begin(TouchedRows.Touch(key: [], isInherited: false), of: table)
-            version = database.version()
+            version = clock.version()
             let fill = try columnFill(values.frequent, declared: values.declared, isPlain: true, field, of: table)
-            database.add(fill, to: table)
+            store.add(fill, to: table)
             if fill.entry.rank > .declaredDefault { backfills.insert("\(table.name).\(field.name)") }
         }
     }
@@ -141,9 +141,9 @@ extension ChangeCollector {
         }
         guard let hidden else { return }
         let name = row.table.columns[hidden.column].names.current
-        try database.recordConflict(
+        try conflictLog.recordConflict(
             row, explanation: "deleted while its \(name), \(hidden.value), waited for that column",
-            lost: SharedDatabase.encodeLostRow(try database.values(of: row.state, row.table)))
+            lost: ConflictLog.encodeLostRow(try store.values(of: row.state, row.table)))
     }
 
     /// Adds the entries for a changed cell.
@@ -169,7 +169,7 @@ extension ChangeCollector {
             entry.value = .integer((entry.value.integer ?? 0) &- state.sum(field.id))
         }
         if row.table.mayBeOutdated,
-            try database.value(of: field.id, rule: field.rule, in: state)?.isEquivalent(to: old) == false
+            try store.value(of: field.id, rule: field.rule, in: state)?.isEquivalent(to: old) == false
         {
             // The table has not shown what arrived while it could not be written, so that is concurrent.
             overwrite(
@@ -187,8 +187,8 @@ extension ChangeCollector {
         }
         entries.append(entry)
         guard field.rule == .set || state.has(.element, field.id) else { return }
-        let before = Set(try database.connection.elements(of: old) ?? [])
-        let after = Set(try database.connection.elements(of: value) ?? [])
+        let before = Set(try connection.elements(of: old) ?? [])
+        let after = Set(try connection.elements(of: value) ?? [])
         var known = state[field.id].filter { $0.kind == .element && $0.isLive }
         if !state.has(.element, field.id) {
             known = before.sorted().map {

@@ -1,6 +1,6 @@
 import MeshCore
 
-/// Leading the writes that use the former id of a renumbered row to that row, which is all that the id has named here.
+/// Redirecting the writes that still use the former id of a renumbered row to that row.
 extension ChangeCollector {
     /// Turns each insertion with such an id into an update, and returns whether that has left new notes.
     ///
@@ -8,25 +8,25 @@ extension ChangeCollector {
     @_optimize(none)
     func redirectInsertions() throws(TablesError) -> Bool {
         var hasNotes = false
-        for table in database.tables where migrations[table.id]?.isExtension != false && !table.isAppendOnly {
+        for table in catalog.tables where migrations[table.id]?.isExtension != false && !table.isAppendOnly {
             guard let rows = touched[table.id], let layout = table.writableLayout, layout.hasAutomaticIDs,
-                try database.hasNumbers
+                try idIndex.hasNumbers
             else { continue }
             for touch in rows.touches where touch.insertion != nil && touch.origin == nil && touch.formerKey == nil {
                 guard let row = try renumberedRow(formerly: touch.key, of: table), let key = row.shownKey else {
                     continue
                 }
-                guard !database.transaction.isDeferred else {
-                    database.transaction.needsLock = true
+                guard !transaction.isDeferred else {
+                    transaction.needsLock = true
                     return false
                 }
-                if let values = try database.connection.row(touch.key, layout) {
+                if let values = try connection.row(touch.key, layout) {
                     try move(values, to: row, at: key, layout)
                     hasNotes = true
                 } else if !touch.hasMoved {
                     // The application has not seen what a deletion would do to the children of that row.
                     let explanation = "it was deleted under its former id \(touch.key.listed), and stays"
-                    try database.recordConflict(row, explanation: explanation)
+                    try conflictLog.recordConflict(row, explanation: explanation)
                 }
             }
         }
@@ -38,38 +38,38 @@ extension ChangeCollector {
     /// The peer's row may be deleted, and the peer takes this database to have seen that.
     func moveIfIDWasUsed(_ row: Row, _ layout: TableLayout) throws(TablesError) {
         guard layout.usesSequence, migrations[row.table.id]?.wasUnshared == true, row.state.entries.isEmpty,
-            let id = row.shownKey?[0].integer, id > 0, try id <= database.highestWaitingID(of: row.table)
+            let id = row.shownKey?[0].integer, id > 0, try id <= idIndex.highestWaitingID(of: row.table)
         else { return }
-        database.transaction.rowsWithUsedIDs.insert(row.reference)
-        database.transaction.markChanged(row)
+        idIndex.rowsWithUsedIDs.insert(row.reference)
+        store.markChanged(row)
     }
 
     /// Shares the deletion of a row that was gone before its capture, so that its id stays unused like any other.
     func deleteUnsentRow(_ touch: TouchedRows.Touch, of table: Table) throws(TablesError) {
         guard let origin = touch.origin,
-            case let row = try database.row(.init(touch.key, origins: [origin]), of: table),
+            case let row = try store.row(.init(touch.key, origins: [origin]), of: table),
             row.state.entries.isEmpty
         else { return }
-        try database.write([Entry(kind: .deletion, version: database.version())], to: row)
-        try database.save(row)
+        try editor.write([Entry(kind: .deletion, version: clock.version())], to: row)
+        try store.save(row)
     }
 
     /// Returns the row that a noted reference means if its id is a former one; the projection then corrects the table.
     func followFormerID(_ key: [SQLValue], of table: Table) throws(TablesError) -> Row? {
         guard isNoted, let layout = table.layout, let row = try renumberedRow(formerly: key, of: table),
-            try database.connection.row(key, layout) == nil
+            try connection.row(key, layout) == nil
         else { return nil }
-        if database.transaction.isDeferred { database.transaction.needsLock = true }
-        database.transaction.formerNumbers.append((table, key[0]))
+        if transaction.isDeferred { transaction.needsLock = true }
+        idIndex.noteFormerID(key[0], of: table)
         return row
     }
 
     /// Returns the row that had a key before its renumbering, unless it has since been deleted or replaced.
     private func renumberedRow(formerly key: [SQLValue], of table: Table) throws(TablesError) -> Row? {
-        guard let holder = try database.reservation(of: key[0], table)?.holder,
-            case let row = try database.row(holder, of: table), let current = row.shownKey,
-            let layout = table.layout, try database.connection.row(current, layout) != nil,
-            try database.shownRow(key, of: table) == nil
+        guard let holder = try idIndex.reservation(of: key[0], table)?.holder,
+            case let row = try store.row(holder, of: table), let current = row.shownKey,
+            let layout = table.layout, try connection.row(current, layout) != nil,
+            try store.shownRow(key, of: table) == nil
         else { return nil }
         let touch = touched[table.id]?[current]
         return touch?.wasDeleted == true || touch?.insertion != nil ? nil : row
@@ -84,14 +84,14 @@ extension ChangeCollector {
     {
         let table = row.table
         func run(_ verb: String, _ rest: String, _ values: [SQLValue], on table: TableDefinition) throws(TablesError) {
-            try database.runWithTriggers(
+            try triggerRunner.runWithTriggers(
                 .init(verb, rest), values, on: table, isTarget: false, writesSharedTables: true)
         }
-        let (connection, former, definition) = (database.connection, layout.key(of: values), layout.definition)
+        let (connection, former, definition) = (connection, layout.key(of: values), layout.definition)
         try connection.run("SAVEPOINT mesh_former_id")
         defer { if !connection.isIdle { try? connection.run("RELEASE mesh_former_id") } }
         do throws(TablesError) {
-            for link in database.foreignKeys
+            for link in catalog.foreignKeys
             where link.parent == table.name.folded && link.parentColumns == definition.keyNames.map({ $0.folded }) {
                 guard let child = try TableDefinition(link.child, connection) else { continue }
                 let change = "SET \(link.childColumns.assignments) WHERE \(link.childColumns.condition)"
@@ -101,10 +101,10 @@ extension ChangeCollector {
             // The row may refer to itself.
             let new = try connection.row(former, layout) ?? values
             if let old = try connection.row(key, layout), layout.cells.contains(where: { old[$0] != new[$0] }) {
-                var lost = try database.values(of: row.state, table)
+                var lost = try store.values(of: row.state, table)
                 for (field, value) in zip(layout.fields, old) { lost[field.id] = .some(value) }
                 let explanation = "an insertion with its former id \(former.listed) has replaced it"
-                try database.recordConflict(row, explanation: explanation, lost: SharedDatabase.encodeLostRow(lost))
+                try conflictLog.recordConflict(row, explanation: explanation, lost: ConflictLog.encodeLostRow(lost))
             }
             try run("DELETE", "FROM \(layout.quotedName) WHERE \(layout.keyCondition)", former, on: definition)
             if !cells.isEmpty {
@@ -112,13 +112,13 @@ extension ChangeCollector {
                 try run("UPDATE", update, layout.cells.map { new[$0] } + key, on: definition)
             }
             // The statement may have run without the capture triggers.
-            try database.addNote(.update, key, of: table)
-            database.notify("\(table.name) \(former.listed) was saved under its former id; it is \(key.listed)")
+            try file.addNote(.update, key, of: table)
+            notify("\(table.name) \(former.listed) was saved under its former id; it is \(key.listed)")
         } catch {
             guard let reason = error.rejection, !connection.isIdle else { throw error }
             try connection.run("ROLLBACK TO mesh_former_id")
             let explanation = "it has the former id of \(key.listed), with which it cannot be merged: \(reason)"
-            try database.recordConflict(Row(table, EncodedKey(former)), explanation: explanation)
+            try conflictLog.recordConflict(Row(table, EncodedKey(former)), explanation: explanation)
         }
     }
 }

@@ -29,11 +29,11 @@ extension ChangeCollector {
 
     /// Returns the row to which a value refers, or the value itself if the column holds no automatic ids.
     func sharedID(_ value: SQLValue, in field: TableLayout.Field) throws(TablesError) -> SharedID {
-        guard let source = field.idSource, value.referencedID != nil, let parent = database.table(source) else {
+        guard let source = field.idSource, value.referencedID != nil, let parent = catalog.table(source) else {
             return SharedID(id: value)
         }
         let key = parent.key(forID: value)
-        var (touch, shown) = (touched[source]?[key], try database.shownRow(key, of: parent))
+        var (touch, shown) = (touched[source]?[key], try store.shownRow(key, of: parent))
         if shown == nil, let renumbered = try followFormerID(key, of: parent) { (touch, shown) = (nil, renumbered) }
         var shared = try sharedID(key[0], touch, shown, parent)
         shared.id = value.referring(to: shared.id)
@@ -51,8 +51,8 @@ extension ChangeCollector {
     func identifyMovedRows(of table: Table) throws(TablesError) {
         guard let rows = touched[table.id], table.layout?.choosesIDs == true else { return }
         for (index, touch) in rows.touches.enumerated() where touch.wasDeleted && touch.origin == nil {
-            guard let key = touch.formerKey, key != touch.key, let source = try database.shownRow(key, of: table),
-                try database.shownRow(touch.key, of: table) != nil
+            guard let key = touch.formerKey, key != touch.key, let source = try store.shownRow(key, of: table),
+                try store.shownRow(touch.key, of: table) != nil
             else { continue }
             rows.setOrigin(([SQLValue(table.name.folded), source.id.value] + touch.key).digest | 1, at: index)
         }
@@ -65,16 +65,16 @@ extension ChangeCollector {
         guard let rows = touched[table.id], let layout = table.layout,
             case let indices = rows.touches.indices.filter({
                 rows.touches[$0].insertion != nil && rows.touches[$0].origin == nil && rows.touches[$0].formerKey == nil
-            }), !indices.isEmpty, try database.hasOrigins(table)
+            }), !indices.isEmpty, try store.hasOrigins(table)
         else { return }
         for index in indices {
             let key = rows.touches[index].key
-            let deleted = try database.rows(firstNumbered: key[0], of: table).filter { !$0.state.isAlive }
-            guard !deleted.isEmpty, try database.shownRow(key, of: table) == nil,
-                let values = try database.connection.row(key, layout)
+            let deleted = try store.rows(firstNumbered: key[0], of: table).filter { !$0.state.isAlive }
+            guard !deleted.isEmpty, try store.shownRow(key, of: table) == nil,
+                let values = try connection.row(key, layout)
             else { continue }
             for row in deleted where row.shownKey == nil && !row.wasDuplicate {
-                guard try database.key(of: row) == key else { continue }
+                guard try idIndex.key(of: row) == key else { continue }
                 let cells = layout.cells.filter { values[$0] != .null }
                 let equal = cells.count { row[shown: layout.fields[$0].id] == .some(values[$0]) }
                 guard equal > 0, equal * 2 >= cells.count, let origin = try row.id.parts(count: 1).origins.first else {
@@ -87,13 +87,13 @@ extension ChangeCollector {
 
     /// Whether a value may refer to a row that has taken over the id of a deleted one in this batch.
     func isReusedID(_ value: SQLValue, in field: TableLayout.Field) -> Bool {
-        field.idSource.flatMap(database.table).flatMap { touched[$0.id]?[$0.key(forID: value)]?.origin } != nil
+        field.idSource.flatMap(catalog.table).flatMap { touched[$0.id]?[$0.key(forID: value)]?.origin } != nil
     }
 
     /// Whether a value is an id that concurrent changes have left without a row.
     func isMissingID(_ value: SQLValue, in field: TableLayout.Field) throws(TablesError) -> Bool {
-        guard let parent = field.idSource.flatMap(database.table), let id = value.referencedID else { return false }
-        return try database.isMissingID(id, of: parent)
+        guard let parent = field.idSource.flatMap(catalog.table), let id = value.referencedID else { return false }
+        return try idIndex.isMissingID(id, of: parent)
     }
 
     /// Whether a row was only updated, and has such an id in its key.
@@ -105,7 +105,7 @@ extension ChangeCollector {
         return false
     }
 
-    /// The result is the same before and after the row itself is collected.
+    /// Returns the shared id of a row, which is the same before and after the row itself is collected.
     private func sharedID(
         _ number: SQLValue, _ touch: TouchedRows.Touch?, _ shown: Row?, _ table: Table
     ) throws(TablesError) -> SharedID {
@@ -120,7 +120,7 @@ extension ChangeCollector {
         if migrations[table.id]?.isFirstShare == true {
             return SharedID(id: number, origin: try origin(ofPreexisting: number, table, layout))
         }
-        guard let touch, touch.insertion == nil, let values = try database.connection.row([number], layout) else {
+        guard let touch, touch.insertion == nil, let values = try connection.row([number], layout) else {
             return SharedID(id: number)
         }
         return SharedID(id: id, origin: try origin(ofUnnoted: values, table, layout))
@@ -155,7 +155,7 @@ extension ChangeCollector {
         let reference = Row.Reference(table: table.id, id: EncodedKey([number]))
         if let origin = origins[reference] { return origin }
         let isCurrent = currentRow?.table === table && currentRow?.values[layout.key[0]] == number
-        guard let values = isCurrent ? currentRow?.values : try database.connection.row([number], layout) else {
+        guard let values = isCurrent ? currentRow?.values : try connection.row([number], layout) else {
             return 0
         }
         referringTables.append(table.id)

@@ -15,12 +15,12 @@ extension ChangeCollector {
             EncodedKey(matched.map(value).map { $0.integer.map { SQLValue("\($0)") } ?? $0 })
         }
         var candidates: [EncodedKey: [[SQLValue]]] = [:]
-        try database.connection.rows(layout.selectAll) { found in
+        try connection.rows(layout.selectAll) { found in
             let values = found.row
             candidates[signature { values[$0] }, default: []].append(values)
         }
         var (missing, foundCount): ([Row], Int) = ([], 0)
-        for row in try database.allRows(of: former) where row.shownKey != nil {
+        for row in try store.allRows(of: former) where row.shownKey != nil {
             let id = signature { change.shownValue(of: row, at: $0) }
             let equal = candidates[id]?.firstIndex { values in
                 common.allSatisfy { values[$0].isEquivalent(to: change.shownValue(of: row, at: $0)) }
@@ -39,10 +39,10 @@ extension ChangeCollector {
         for row in missing {
             let touch = touched[former.id]?[row.shownKey ?? []]
             begin(touch ?? TouchedRows.Touch(key: [], isInherited: false), of: former)
-            if isReliable || touch?.wasDeleted == true { try delete(row) } else { try database.save(row) }
+            if isReliable || touch?.wasDeleted == true { try delete(row) } else { try store.save(row) }
         }
         guard !isReliable, unnoted > 0 else { return }
-        database.notify(
+        notify(
             "\(unnoted) rows of \(former.name) were not found under the new primary key; "
                 + "changes of computers that have not migrated will not reach them")
     }
@@ -62,17 +62,17 @@ extension ChangeCollector {
             try addWrite(of: values[index], field, row, to: &entries)
             row[shown: id] = .some(values[index])
         }
-        if !entries.isEmpty { try database.write(entries, to: row) }
-        if let copy = try database.shownRow(change.layout.key(of: values), of: change.table) {
+        if !entries.isEmpty { try editor.write(entries, to: row) }
+        if let copy = try store.shownRow(change.layout.key(of: values), of: change.table) {
             row[shown: change.link] = .some(copy.id.value)
-            let own = copy.state[Entry.wholeRow].first { $0.kind == .insertion && $0.version.author == database.author }
+            let own = copy.state[Entry.wholeRow].first { $0.kind == .insertion && $0.version.author == clock.author }
             if var insertion = own {
                 // Other computers recognize outdated copies and duplicates by this.
                 insertion.value = row.id.value
-                try database.write([insertion], to: copy)
-                try database.save(copy)
+                try editor.write([insertion], to: copy)
+                try store.save(copy)
             }
         }
-        try database.save(row)
+        try store.save(row)
     }
 }

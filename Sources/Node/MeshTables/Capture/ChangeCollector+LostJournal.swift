@@ -4,14 +4,14 @@ import MeshCore
 ///
 /// Peers may have any state through which such a row has passed, so its difference from the stored one is not enough.
 extension ChangeCollector {
-    /// Deletes all that may have been sent under a key, and returns the touch by which to insert its row anew.
+    /// Deletes every row that may have been sent under a key, and returns the touch with which to insert it again.
     ///
     /// - Returns: `nil` if it is enough to write the cells of the row again.
     @_optimize(none)
     func voidSentRows(_ touch: TouchedRows.Touch, _ shown: Row?, _ table: Table, _ layout: TableLayout)
         throws(TablesError) -> TouchedRows.Touch?
     {
-        guard let sent = database.transaction.inheritance?.lastSentVersion, touch.hasInheritedNote, !table.isAppendOnly
+        guard let sent = clock.inheritance?.lastSentVersion, touch.hasInheritedNote, !table.isAppendOnly
         else { return nil }
         // A set or a custom rule would combine a new value with the one that was sent.
         let combines: Bool = layout.fields.contains { $0.rule != .lastWriterWins && $0.rule != .counter }
@@ -22,21 +22,21 @@ extension ChangeCollector {
         }
         if let shown { try delete(shown) }
         for id in Set(ids).sorted(by: { $0.value.precedes($1.value) }) {
-            let row: Row = try database.row(id, of: table)
+            let row: Row = try store.row(id, of: table)
             // A row with this first id may have been renumbered since.
             guard row.shownKey == nil else { continue }
-            try database.write([Entry(kind: .deletion, version: sent)], to: row)
-            try database.save(row)
+            try editor.write([Entry(kind: .deletion, version: sent)], to: row)
+            try store.save(row)
         }
         var fresh: TouchedRows.Touch = touch
         (fresh.isInherited, fresh.isInsertionInherited, fresh.inheritedCounters) = (false, false, nil)
         return fresh
     }
 
-    /// Whether a cell of the current row is a write although it has the stored value.
+    /// Whether an unchanged cell must be sent again, because peers may hold a value that only the lost journal knew.
     func mayHaveBeenSentOtherwise(_ field: TableLayout.Field, _ value: SQLValue) -> Bool {
         guard let inheritedCounters else { return false }
-        guard field.rule == .counter else { return database.transaction.inheritance?.lastSentVersion != nil }
+        guard field.rule == .counter else { return clock.inheritance?.lastSentVersion != nil }
         return inheritedCounters[field.id].map { $0 != value } ?? false
     }
 }

@@ -10,38 +10,66 @@ extension ChangeCollector {
         else { return }
         // The notes from before the rebuild say which ids SQLite chose.
         for (index, touch) in rows(of: table).touches.enumerated() where layout.hasAutomaticIDs {
-            guard let values = try database.connection.row(matching: touch.key, layout) else { continue }
+            guard let values = try connection.row(matching: touch.key, layout) else { continue }
             rows(of: table).convertKey(at: index, to: layout.key(of: values))
         }
-        for row in try database.allRows(of: table) {
-            guard let old = row.shownKey, let values = try database.connection.row(matching: old, layout),
-                case let new = layout.key(of: values), new != old, try database.shownRow(new, of: table) == nil
+        for row in try store.allRows(of: table) {
+            guard let old = row.shownKey, let values = try connection.row(matching: old, layout),
+                case let new = layout.key(of: values), new != old, try store.shownRow(new, of: table) == nil
             else { continue }
             var isConverted = true
-            for (before, after) in zip(old, new) where try !database.connection.converts(before, to: after) {
+            for (before, after) in zip(old, new) where try !connection.converts(before, to: after) {
                 isConverted = false
             }
             guard isConverted else { continue }
             row.shownKey = new
-            try database.save(row)
+            try store.save(row)
             // The key may have been written for the new type, and so have been converted twice.
-            if try !TableWriter(database, table, layout).isCurrent(row) { database.transaction.markChanged(row) }
+            if try !store.view(of: table, layout).isCurrent(row) { store.markChanged(row) }
         }
     }
 
-    /// Handles a value that only the column's former type has kept from having the type that was shared.
+    /// Corrects a cell whose storage class differs from the shared value's only because of the column's former type.
     func settleType(of shown: SQLValue, _ field: TableLayout.Field, _ row: Row, _ entries: inout [Entry])
         throws(TablesError)
     {
-        guard let shared = try database.value(of: field.id, rule: field.rule, in: row.state), shared != shown,
+        guard let shared = try store.value(of: field.id, rule: field.rule, in: row.state), shared != shown,
             field.affinity.preserves(shared), shared.isEquivalent(to: shown)
         else { return }
-        // At its author, an earlier migration has converted it.
-        if row.state.winner(.value, field.id)?.version.author == database.author, !row.table.isAppendOnly {
+        // If this database wrote the value, an earlier migration here has converted it, which is sent as a write.
+        if row.state.winner(.value, field.id)?.version.author == clock.author, !row.table.isAppendOnly {
             try addWrite(of: shown, field, row, to: &entries)
         } else {
-            database.transaction.markChanged(row)
+            store.markChanged(row)
         }
+    }
+
+    /// Lists the writes that a deleted row has never shown, if only because a renamed column may count as new.
+    ///
+    /// - Returns: Whether it has listed any.
+    func listHiddenWrites(of row: Row) throws(TablesError) -> Bool {
+        let table = row.table
+        var isListed = false
+        for entry in row.state.entries where entry.kind == .value && entry.isLive && entry.rank == .write {
+            guard [.dropped, .awaited].contains(table.columns[entry.column].presence), entry.value != .null,
+                row[shown: entry.column] != .some(entry.value)
+            else { continue }
+            var unconfirmed: [Int] = []
+            for id in table.presentColumns where try LateRename.isAllowed(for: id, of: table, in: connection) {
+                unconfirmed.append(id)
+            }
+            let position = table.records[entry.column].position
+            guard let id = unconfirmed.first(where: { table.records[$0].position == position }) ?? unconfirmed.first
+            else { break }
+            var values = try store.values(of: row.state, table)
+            values[id] = .some(try store.value(of: entry, in: row.state))
+            let (name, former) = (table.columns[id].names.current, table.columns[entry.column].names.current)
+            try conflictLog.recordConflict(
+                row, explanation: "deleted without having shown \(former), which may be \(name) renamed",
+                lost: ConflictLog.encodeLostRow(values))
+            isListed = true
+        }
+        return isListed
     }
 
     /// Deletes the parked rows that have the key of a deleted one in another form, and would otherwise take its place.
@@ -52,15 +80,15 @@ extension ChangeCollector {
         let table = deleted.table
         if parkedKeys[table.id] == nil {
             var keys: [(id: EncodedKey, key: [SQLValue])] = []
-            for found in try database.connection.all("SELECT k FROM mesh_parked WHERE t = ?", [table.sqlID]) {
-                keys.append((EncodedKey(found[0]), try EncodedKey(found[0]).parts(count: table.key.count).key))
+            for id in try parking.identities(in: table) {
+                keys.append((id, try id.parts(count: table.key.count).key))
             }
             parkedKeys[table.id] = keys
         }
         guard let layout = table.layout, let parked = parkedKeys[table.id], !parked.isEmpty else { return }
         let key = try deleted.id.parts(count: table.key.count).key
         var collations = key.map { _ in Collation.binary }
-        if let shownKey, !table.isAppendOnly, try database.connection.row(matching: shownKey, layout) == nil {
+        if let shownKey, !table.isAppendOnly, try connection.row(matching: shownKey, layout) == nil {
             collations = layout.definition.keyCollations
         }
         for (id, other) in parked where other != key {
@@ -69,10 +97,8 @@ extension ChangeCollector {
                 return collations[$0].equates(other[$0], key[$0])
                     || affinity != .blob && other[$0].isEquivalent(to: key[$0])
             }
-            guard isConverted, case let row = try database.row(id, of: table), row.state.isAlive else { continue }
-            try database.recordLostRow(try database.values(of: row.state, table), row)
-            try database.write(row.state.deletion(), to: row)
-            database.transaction.markChanged(row)
+            guard isConverted, case let row = try store.row(id, of: table), row.state.isAlive else { continue }
+            try editor.deleteAndList(row)
         }
     }
 
@@ -83,24 +109,22 @@ extension ChangeCollector {
         let table = deleted.table
         guard let layout = table.layout, layout.hasAutomaticIDs, !table.isAppendOnly, let parked = parkedKeys[table.id],
             !parked.isEmpty,
-            !database.foreignKeys.contains(where: { $0.parent == table.name.folded })
+            !catalog.foreignKeys.contains(where: { $0.parent == table.name.folded })
         else { return }
         let columns = layout.cells.map { layout.fields[$0].id }
         if parkedByValues[table.id] == nil {
             var ids: [[SQLValue]: [EncodedKey]] = [:]
             for (id, _) in parked where try id.hasOrigin {
-                let values = try database.values(of: try database.row(id, of: table).state, table)
+                let values = try store.values(of: try store.row(id, of: table).state, table)
                 ids[columns.map { values[$0] ?? .null }, default: []].append(id)
             }
             parkedByValues[table.id] = ids
         }
         for id in parkedByValues[table.id]?[columns.map { deleted[shown: $0] ?? .null }] ?? [] {
-            guard case let row = try database.row(id, of: table), row.state.isAlive, row.shownKey == nil else {
+            guard case let row = try store.row(id, of: table), row.state.isAlive, row.shownKey == nil else {
                 continue
             }
-            try database.recordLostRow(try database.values(of: row.state, table), row)
-            try database.write(row.state.deletion(), to: row)
-            database.transaction.markChanged(row)
+            try editor.deleteAndList(row)
         }
     }
 }

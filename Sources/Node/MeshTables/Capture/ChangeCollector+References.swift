@@ -13,21 +13,21 @@ extension ChangeCollector {
                 || unnotedOrigins[source] != nil
         }
         guard !indices.isEmpty, migrations[table.id]?.isFirstShare != true else { return }
-        for row in try database.rowsWithBareReferences(of: table) where row.state.isAlive {
+        for row in try scanner.rowsWithBareReferences(of: table) where row.state.isAlive {
             var entries: [Entry] = []
             for field in indices.filter({ !layout.key.contains($0) }).map({ layout.fields[$0] }) {
-                for var entry in row.state[field.id] where entry.version.author == database.author && entry.tag == 0 {
+                for var entry in row.state[field.id] where entry.version.author == clock.author && entry.tag == 0 {
                     guard entry.isLive, row.shownKey == nil || row[shown: field.id] == .some(entry.value),
                         let parent = try lateParent(entry.value, in: field)
                     else { continue }
-                    // With its version unchanged, the entry replaces itself and beats no other.
+                    // The version stays, so adding the origin does not change which value wins.
                     (entry.value, entry.tag) = (parent.id, parent.origin)
                     entries.append(entry)
                 }
             }
             if !entries.isEmpty {
-                try database.write(entries, to: row)
-                try database.save(row)
+                try editor.write(entries, to: row)
+                try store.save(row)
             }
             try identifyParents(inKeyOf: row, at: indices, layout)
         }
@@ -48,7 +48,7 @@ extension ChangeCollector {
     private func identifyParents(inKeyOf row: Row, at indices: [Int], _ layout: TableLayout) throws(TablesError) {
         let insertions = row.state[Entry.wholeRow].filter { $0.kind == .insertion && $0.isLive }
         guard var insertion = insertions.first, insertions.count == 1, insertion.rank == .write,
-            insertion.version.author == database.author
+            insertion.version.author == clock.author
         else { return }
         var (key, origins) = try row.id.parts(count: layout.key.count)
         if origins.isEmpty { origins = key.map { _ in 0 } }
@@ -58,20 +58,20 @@ extension ChangeCollector {
         }
         let id = EncodedKey(key, origins: origins)
         guard id != row.id else { return }
-        let successor = try database.row(id, of: row.table)
+        let successor = try store.row(id, of: row.table)
         guard successor.shownKey == nil else { return }
         // The values keep their versions, unless a deletion of an earlier row with that identity would cover them.
         var entries = row.state.cellEntries
-        insertion.version = database.version()
+        insertion.version = clock.version()
         for index in entries.indices where entries[index].isLive && successor.state.isDeleted(entries[index]) {
             entries[index].version = insertion.version
         }
         (successor.shownKey, successor.shown, row.shownKey) = (row.shownKey, row.shown, nil)
-        try database.write(row.state.deletion(), to: row)
-        try database.write([insertion] + entries, to: successor, predecessor: row.id)
+        try editor.write(row.state.deletion(), to: row)
+        try editor.write([insertion] + entries, to: successor, predecessor: row.id)
         for changed in [row, successor] {
-            try database.save(changed)
-            database.transaction.markChanged(changed)
+            try store.save(changed)
+            store.markChanged(changed)
         }
     }
 
@@ -79,11 +79,11 @@ extension ChangeCollector {
     func followLateForeignKeys(of table: Table, _ layout: TableLayout) throws(TablesError) {
         guard migrations[table.id]?.isFirstShare == false,
             layout.cells.contains(where: { layout.fields[$0].idSource != nil }),
-            try database.hasNumbers
+            try idIndex.hasNumbers
         else { return }
-        for row in try database.rowsWithBareReferences(of: table) where try database.identifyRenumberedParents(of: row)
+        for row in try scanner.rowsWithBareReferences(of: table) where try renumberer.identifyRenumberedParents(of: row)
         {
-            try database.save(row)
+            try store.save(row)
             table.isBehind = true
         }
     }
@@ -92,6 +92,6 @@ extension ChangeCollector {
     func followEarlierRenumberings(of table: Table, _ layout: TableLayout) throws(TablesError) {
         let parents = layout.fields.compactMap { $0.idSource }
         guard parents.contains(where: { migrations[$0] != nil || migrations[table.id] != nil }) else { return }
-        if try database.hasNumbers { table.isBehind = true }
+        if try idIndex.hasNumbers { table.isBehind = true }
     }
 }

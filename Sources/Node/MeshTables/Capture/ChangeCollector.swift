@@ -1,36 +1,24 @@
 import MeshCore
 
 /// Turns the differences between touched rows and what was last shared into entries of the next batch.
-final class ChangeCollector {
-    /// What a migration did to a table.
-    struct Migration {
-        /// Whether it has at most added nullable columns, so that only the noted rows are compared instead of all.
-        var isExtension: Bool = false
-        /// Whether the table is shared for the first time.
-        var isFirstShare: Bool = false
-        /// Whether it is shared again, so that no remote change can have arrived between a copy and its use.
-        var wasUnshared: Bool = false
-        /// Whether it was rebuilt or unshared, so that rows may have changed without notes.
-        var hasLostTriggers: Bool = false
-        /// Whether SQLite chose its ids until this migration.
-        var hadAutomaticIDs: Bool = false
-        /// The new columns by ID, with their declared default and their most frequent value.
-        var newColumns: [Int: (declared: SQLValue, frequent: SQLValue)] = [:]
-        /// The IDs of the dropped columns, from which the new ones may have been computed.
-        var droppedColumns: [Int] = []
-        /// The IDs of the columns whose affinity changed.
-        var convertedColumns: [Int] = []
-        /// The record that the table had under another primary key.
-        var former: Table?
-        /// The version of the changes without a note, if the original of this file may have sent them too.
-        var unnotedVersion: WriteVersion?
-        /// The scan that has chosen the rows to compare, if the table is long.
-        var scan: TableScan?
-
-        var hasOtherColumns: Bool { !newColumns.isEmpty || !convertedColumns.isEmpty }
-    }
-
-    let database: SharedDatabase
+final class ChangeCollector: DatabasePart {
+    let file: DatabaseFile
+    let clock: AuthorClock
+    let catalog: Catalog
+    let idIndex: IDIndex
+    let store: RowStore
+    let conflictLog: ConflictLog
+    let editor: RowEditor
+    let tombstones: Tombstones
+    private let restores: InheritedChanges
+    private let idReuse: ReusedIDs
+    let parking: ParkedRows
+    private let delayedActions: DelayedActions
+    let triggerRunner: TriggerRunner
+    private let keyActions: ForeignKeyActions
+    let renumberer: Renumberer
+    let scanner: TableScanner
+    private let keyChange: (_ former: Table) throws(TablesError) -> KeyChange?
     private(set) var touched: [Int64: TouchedRows] = [:]
     var migrations: [Int64: Migration] = [:]
     /// The version of the row that is being collected.
@@ -65,7 +53,13 @@ final class ChangeCollector {
     /// By table ID: the identities of the parked rows by their other values; `nil` until they are needed.
     var parkedByValues: [Int64: [[SQLValue]: [EncodedKey]]] = [:]
 
-    init(_ database: SharedDatabase) { self.database = database }
+    init(_ parts: DatabaseParts) {
+        (file, clock, catalog, idIndex, store) = (parts.file, parts.clock, parts.catalog, parts.idIndex, parts.store)
+        (conflictLog, editor, tombstones) = (parts.conflictLog, parts.editor, parts.tombstones)
+        (restores, idReuse, parking) = (parts.restores, parts.idReuse, parts.parking)
+        (delayedActions, triggerRunner, keyActions) = (parts.delayedActions, parts.triggerRunner, parts.keyActions)
+        (renumberer, scanner, keyChange) = (parts.renumberer, parts.scanner, parts.keyChange)
+    }
 
     /// Returns the touched rows of a table, to which more can be added.
     func rows(of table: Table) -> TouchedRows {
@@ -77,13 +71,13 @@ final class ChangeCollector {
 
     /// Collects the touched rows of all tables.
     func collect() throws(TablesError) {
-        for table in database.tables where table.layout?.hasAutomaticIDs == true {
+        for table in catalog.tables where table.layout?.hasAutomaticIDs == true {
             try identifyMovedRows(of: table)
             try identifyReinsertedRows(of: table)
-            try identifyReusedIDs(of: table)
-            try recordExplicitlyReusedIDs(of: table)
+            try idReuse.identifyReusedIDs(of: table, after: migrations[table.id], touched)
+            try idReuse.recordExplicitlyReusedIDs(of: table, touched)
         }
-        for table in database.tablesFromParents {
+        for table in catalog.tablesFromParents {
             guard let layout = table.layout, let touches = touched[table.id]?.touches else { continue }
             if touched[table.id]?.includesAll == true { try collectAllRows(of: table, layout) }
             if let migration = migrations[table.id], touched[table.id]?.areAllNoted == true,
@@ -94,39 +88,39 @@ final class ChangeCollector {
             var predecessors: [Int: EncodedKey] = [:]
             for index in touches.indices {
                 guard let key = touches[index].formerKey else { continue }
-                predecessors[index] = try database.shownRow(key, of: table)?.id
+                predecessors[index] = try store.shownRow(key, of: table)?.id
             }
-            let isEmpty = touches.count > 1 ? try !database.hasStoredRows(table) : false
+            let isEmpty = touches.count > 1 ? try !store.hasStoredRows(table) : false
             for index in touches.indices {
-                let stored = isEmpty ? (nil, nil) : try database.storedRows(at: touches[index].key, of: table)
-                let values = try database.connection.row(touches[index].key, layout)
+                let stored = isEmpty ? (nil, nil) : try store.storedRows(at: touches[index].key, of: table)
+                let values = try connection.row(touches[index].key, layout)
                 try collect(touches[index], values, stored, predecessor: predecessors[index], table, layout)
             }
             try fillRemainingRows(of: table, layout)
-            if migrations[table.id]?.isFirstShare == true, let mark = try database.sequenceMark(of: table) {
-                try database.write(mark.state.entries, to: mark)
+            if migrations[table.id]?.isFirstShare == true, let mark = try idIndex.sequenceMark(of: table) {
+                try editor.write(mark.state.entries, to: mark)
             }
         }
         migrations = migrations.filter { !$0.value.isExtension }
-        for table in database.tables where !migrations.isEmpty {
+        for table in catalog.tables where !migrations.isEmpty {
             guard let layout = table.layout else { continue }
             try identifyParents(of: table, layout)
             try followLateForeignKeys(of: table, layout)
             try followEarlierRenumberings(of: table, layout)
             try fillParkedRows(of: table, layout)
-            guard let former = migrations[table.id]?.former, let change = try KeyChange(from: former, in: database)
+            guard let former = migrations[table.id]?.former, let change = try keyChange(former)
             else { continue }
             migrations[former.id] = Migration()
             try collectFormerRows(change)
         }
-        for table in database.tables { try database.noteParkedChildren(of: deletedRows[table.id] ?? [], in: table) }
+        for table in catalog.tables { try parking.noteParkedChildren(of: deletedRows[table.id] ?? [], in: table) }
         for name in backfills.sorted() {
-            database.notify("the first values of \(name) count as a backfill; any that lose are listed as conflicts")
+            notify("the first values of \(name) count as a backfill; any that lose are listed as conflicts")
         }
     }
 
     private func collectAllRows(of table: Table, _ layout: TableLayout) throws(TablesError) {
-        try database.connection.rows(layout.select(layout.fields.map { $0.name })) { found throws(TablesError) in
+        try connection.rows(layout.select(layout.fields.map { $0.name })) { found throws(TablesError) in
             let values = found.row
             let touch = TouchedRows.Touch(key: layout.key(of: values), isInherited: false)
             if !touch.key.contains(.null) { try collect(touch, values, (nil, nil), predecessor: nil, table, layout) }
@@ -139,14 +133,14 @@ final class ChangeCollector {
         for (field, column) in zip(layout.fields, layout.definition.columns) where column.isNotNull {
             guard let fill = migrations[table.id]?.newColumns[field.id], fill.declared == .null, fill.frequent != .null
             else { continue }
-            version = database.version()
-            for found in try database.connection.all("SELECT k FROM mesh_parked WHERE t = ?", [table.sqlID]) {
-                let row = try database.row(EncodedKey(found[0]), of: table)
+            version = clock.version()
+            for id in try parking.identities(in: table) {
+                let row = try store.row(id, of: table)
                 guard row.state.isAlive, row.state.winner(.value, field.id) == nil else { continue }
-                try database.write([try entry(fill.frequent, field, rank: .declaredDefault)], to: row)
-                try database.save(row)
-                let name = "\(table.name) \(try database.key(of: row).listed)"
-                database.notify("\(name) is parked, and gets the most frequent \(field.name), \(fill.frequent)")
+                try editor.write([try entry(fill.frequent, field, rank: .declaredDefault)], to: row)
+                try store.save(row)
+                let name = "\(table.name) \(try idIndex.key(of: row).listed)"
+                notify("\(name) is parked, and gets the most frequent \(field.name), \(fill.frequent)")
             }
         }
     }
@@ -155,10 +149,10 @@ final class ChangeCollector {
     func begin(_ touch: TouchedRows.Touch, of table: Table) {
         let migration = migrations[table.id]
         let unnotedVersion = touch.isNoted ? nil : migration?.unnotedVersion
-        if let time = touch.time, unnotedVersion == nil, !touch.isInherited || database.transaction.inheritance == nil {
-            version = database.version(ofWriteAt: time)
+        if let time = touch.time, unnotedVersion == nil, !touch.isInherited || clock.inheritance == nil {
+            version = clock.version(ofWriteAt: time)
         } else {
-            version = unnotedVersion ?? database.version(isInherited: touch.isInherited)
+            version = unnotedVersion ?? clock.version(isInherited: touch.isInherited)
         }
         isNoted = touch.isNoted
         let mayBeBackfilled = migration?.hasLostTriggers == false && touched[table.id]?.areAllNoted == true
@@ -166,21 +160,21 @@ final class ChangeCollector {
         isFullyNoted = touch.isNoted && migration?.hasLostTriggers != true
         inheritedCounters = touch.isInherited ? nil : touch.inheritedCounters
         restoredCounters = touch.restoredCounters
-        isRebuilt = !touch.isNoted && migrations[table.id]?.wasUnshared == false && !database.transaction.isUpgrade
+        isRebuilt = !touch.isNoted && migrations[table.id]?.wasUnshared == false && !transaction.isUpgrade
     }
 
     /// Adds the entries of an inserted or updated row to the next batch.
     private func write(_ entries: [Entry], to row: Row, predecessor: EncodedKey?) throws(TablesError) {
-        if version.author != database.author {
-            try database.recordInherited(entries, of: row, version: version, isNoted: isNoted)
-        } else if let inheritance = database.transaction.inheritance {
+        if version.author != clock.author {
+            try restores.recordInherited(entries, of: row, version: version, isNoted: isNoted)
+        } else if let inheritance = clock.inheritance {
             let counts: [Entry] = entries.filter { $0.kind == .count }
-            try database.recordInherited(counts, of: row, version: inheritance.version, isNoted: isNoted)
+            try restores.recordInherited(counts, of: row, version: inheritance.version, isNoted: isNoted)
         }
         if !isFullyNoted, entries.contains(where: { $0.rank == .write }) {
-            database.transaction.hasUnnotedChanges = true
+            transaction.hasUnnotedChanges = true
         }
-        try database.write(entries, to: row, predecessor: predecessor)
+        try editor.write(entries, to: row, predecessor: predecessor)
     }
 
     private func collect(
@@ -193,14 +187,14 @@ final class ChangeCollector {
             guard let values else { return }
             begin(fresh, of: table)
             currentRow = (table, values)
-            let row: Row = try database.row(try identity(of: fresh, shown, table, layout).id, of: table)
+            let row: Row = try store.row(try identity(of: fresh, shown, table, layout).id, of: table)
             row.shownKey = touch.key
             return try insert(row, values, fresh, predecessor: nil, layout)
         }
         guard let values else {
             guard let shown else {
                 if layout.usesSequence { try deleteUnsentRow(touch, of: table) }
-                return try database.recordUndoneInsertion(touch, of: table)
+                return try restores.recordUndoneInsertion(touch, of: table)
             }
             // The row may only have moved to the table that replaces a paused one.
             guard table.rival == nil else { return }
@@ -221,19 +215,19 @@ final class ChangeCollector {
                 return try update(shown, to: values, layout, predecessor: predecessor)
             }
             try delete(shown)
-            // Only the parent in its key has changed, so the row stays in the tables of other computers.
+            // Only the parent in its key has changed, so other computers update the row instead of deleting it.
             if touch.insertion == nil, !touch.wasDeleted { predecessor = shown.id }
-            // So does a row whose replacement is a guess, which must not cascade to their unshared tables.
+            // The same applies if the replacement is only inferred, so that it does not cascade to unshared tables.
             if touch.isPresumedReplaced { predecessor = shown.id }
         }
         let row =
-            id == EncodedKey(touch.key) && shown == nil ? unshown ?? Row(table, id) : try database.row(id, of: table)
+            id == EncodedKey(touch.key) && shown == nil ? unshown ?? Row(table, id) : try store.row(id, of: table)
         // The key of a row changes without its identity when an unshared table follows a renumbered parent.
         let isMoved = row.shownKey != nil
         row.shownKey = touch.key
         if isMoved {
             try update(row, to: values, layout)
-            return try database.save(row)
+            return try store.save(row)
         }
         if layout.hasAutomaticIDs, !touch.isNoted, migrations[table.id]?.isFirstShare == false {
             unnotedOrigins[table.id, default: []].formUnion(try id.parts(count: 1).origins)
@@ -251,7 +245,7 @@ final class ChangeCollector {
         -> Bool
     {
         guard touch.hasEndedCounters, touch.insertion != nil, touch.formerKey == nil, row.state.isAlive,
-            migrations[row.table.id] == nil, database.transaction.inheritance == nil, !row.table.mayBeOutdated
+            migrations[row.table.id] == nil, clock.inheritance == nil, !row.table.mayBeOutdated
         else { return false }
         var isRestarted = false
         for (field, value) in zip(layout.fields, values) where field.rule == .counter {
@@ -267,8 +261,8 @@ final class ChangeCollector {
     /// The values keep their versions, because nobody has written them anew. The insertion keeps its tag, by which
     /// counters and sets continue, and by which other databases know to forward their concurrent writes.
     private func continueOrphan(as row: Row, _ values: [SQLValue], _ layout: TableLayout) throws(TablesError) -> Bool {
-        guard !database.transaction.movedOrphans.isEmpty, row.state.entries.isEmpty, let key = row.shownKey,
-            let orphan = database.transaction.movedOrphans[Row.Reference(table: row.table.id, id: EncodedKey(key))],
+        guard row.state.entries.isEmpty, let key = row.shownKey,
+            let orphan = keyActions.orphan(movedTo: key, in: row.table),
             let tag = orphan.state.insertion?.tag,
             orphan.state.entries.allSatisfy({ !$0.belongsToInsertion || $0.tag == tag })
         else { return false }
@@ -276,7 +270,7 @@ final class ChangeCollector {
         let insertion = Entry(kind: .insertion, version: version, tag: tag)
         try write([insertion] + orphan.state.cellEntries, to: row, predecessor: orphan.id)
         try update(row, to: values, layout)
-        try database.save(row)
+        try store.save(row)
         return true
     }
 
@@ -295,7 +289,7 @@ final class ChangeCollector {
         if isWhollyTouched[table.id] == nil {
             let count = touched[table.id]?.touches.count ?? 0
             let query = "SELECT 1 FROM main.\(quoted(table.name)) NOT INDEXED LIMIT 1 OFFSET ?"
-            isWhollyTouched[table.id] = try !database.connection.hasRows(query, [SQLValue(count)])
+            isWhollyTouched[table.id] = try !connection.hasRows(query, [SQLValue(count)])
         }
         return isWhollyTouched[table.id] == true
     }
@@ -305,41 +299,41 @@ final class ChangeCollector {
     func delete(_ row: Row) throws(TablesError) {
         let key = row.shownKey ?? []
         if row.table.mayBeOutdated, !row.table.isAppendOnly, row.state.isAlive, let layout = row.table.layout,
-            try !TableWriter(database, row.table, layout).isCurrent(row)
+            try !store.view(of: row.table, layout).isCurrent(row)
         {
             // The table has not shown the latest changes of the row.
-            try database.recordLostRow(try database.values(of: row.state, row.table), row)
+            try conflictLog.recordLoss(of: row)
         } else if isRebuilt, !row.table.isAppendOnly,
             row.state.entries.contains(where: {
                 $0.isLive && $0.rank == .write && $0.kind == .value && $0.version.author != version.author
             })
         {
-            try database.recordLostRow(row.shown, row)
+            try conflictLog.recordLostRow(row.shown, row)
         }
-        if !row.table.isAppendOnly, try !LateRename.listHiddenWrites(of: row, in: database) {
+        if !row.table.isAppendOnly, try !listHiddenWrites(of: row) {
             try listAwaitedValues(of: row)
         }
         row.shownKey = nil
         if row.table.isAppendOnly {
             try revert(row, key)
         } else if row.state.isAlive {
-            try KeyChange.deleteSource(of: row, in: database)
-            try database.recordDeletionOfInherited(row)
+            for former in catalog.tables where row.source != .none { try keyChange(former)?.deleteSource(of: row) }
+            try restores.recordDeletionOfInherited(row)
             if deletedRows[row.table.id] == nil {
                 deletedRows[row.table.id] = []
-                hasParkedRows = try database.connection.hasRows("SELECT 1 FROM mesh_parked LIMIT 1")
-                try database.noteWaitingChildren(of: row.table)
+                hasParkedRows = try parking.hasParkedRows
+                try delayedActions.noteWaitingChildren(of: row.table)
             }
-            // A row without a remote context counts as deleted locally.
+            // The copy has no remote context, by which `noteParkedChildren` recognizes a local deletion.
             if hasParkedRows { deletedRows[row.table.id]?.append(Row(row.table, row.id)) }
-            try database.write(row.state.deletion(), to: row)
+            try editor.write(row.state.deletion(), to: row)
         }
-        try database.save(row)
+        try store.save(row)
     }
 
     private func revert(_ row: Row, _ key: [SQLValue]) throws(TablesError) {
-        database.notify("\(row.table.name) \(key.listed): a change was undone, because rows can only be added")
-        database.transaction.markChanged(row)
+        notify("\(row.table.name) \(key.listed): a change was undone, because rows can only be added")
+        store.markChanged(row)
     }
 
     private func insert(
@@ -352,21 +346,21 @@ final class ChangeCollector {
         // All rows from before the sharing count as one insertion.
         let insertion = Entry(
             kind: .insertion, rank: isPreexisting ? .preexisting : .write,
-            version: isInherited ? database.version(isInherited: true) : version,
+            version: isInherited ? clock.version(isInherited: true) : version,
             tag: isPreexisting ? 0 : touch.insertion ?? version.stamp.rawValue)
         var entries = [Entry](reserving: layout.fields.count + 1)
         entries.append(insertion)
-        if let inheritance = database.transaction.inheritance, insertion.version.author == database.author,
+        if let inheritance = clock.inheritance, insertion.version.author == clock.author,
             touch.insertion != nil, !isPreexisting, !row.state.isAlive
         {
             entries.append(Entry(kind: .insertion, isLive: false, version: inheritance.version, tag: insertion.tag))
         }
         if layout.hasAutomaticIDs, let origin = try row.id.parts(count: 1).origins.first,
-            try database.number(of: origin) != nil
+            try idIndex.number(of: origin) != nil
         {
             if isPreexisting {
                 // Another copy of the row was renumbered, and this one follows with its children.
-                database.transaction.formerNumbers.append((row.table, values[layout.key[0]]))
+                idIndex.noteFormerID(values[layout.key[0]], of: row.table)
             } else {
                 entries.append(Entry(kind: .number, version: version, value: values[layout.key[0]]))
             }
@@ -380,7 +374,7 @@ final class ChangeCollector {
             if isPreexisting {
                 entries.append(try entry(values[index], field, rank: .preexisting))
             } else if let fill = migrations[row.table.id]?.newColumns[field.id],
-                version.author != database.author || isInherited && values[index].isEquivalent(to: fill.declared)
+                version.author != clock.author || isInherited && values[index].isEquivalent(to: fill.declared)
             {
                 // The original may have inserted the row without the column, and a peer may have filled it since.
                 try addFill(values[index], fill, field, row, to: &entries)
@@ -398,14 +392,14 @@ final class ChangeCollector {
             })
         {
             // An author has one entry per cell, so its writes to a parked row cannot stay beside the new ones.
-            try database.recordLostRow(try database.values(of: row.state, row.table), row, isReplaced: true)
+            try conflictLog.recordLoss(of: row, isReplaced: true)
         }
         let isConcurrent = isKnown && (row.state.isAlive || isPreexisting || isInherited)
         try write(entries, to: row, predecessor: predecessor)
-        if isConcurrent { database.transaction.markChanged(row) }
-        if layout.hasAutomaticIDs { try database.noteTakenID(values[layout.key[0]], of: row.table) }
-        if isPreexisting { try database.deleteIfDeletedBefore(row) }
-        try database.save(row)
+        if isConcurrent { store.markChanged(row) }
+        if layout.hasAutomaticIDs { try idIndex.noteTakenID(values[layout.key[0]], of: row.table) }
+        if isPreexisting { try tombstones.deleteIfDeletedBefore(row) }
+        try store.save(row)
     }
 
     private func update(_ row: Row, to values: [SQLValue], _ layout: TableLayout, predecessor: EncodedKey? = nil)
@@ -420,7 +414,7 @@ final class ChangeCollector {
             if let fill = migration?.newColumns[field.id] {
                 // The first values of a column count once anyway, and a late rename looks for them by their author.
                 let rowVersion = version
-                if version == migration?.unnotedVersion, !isFullyNoted { version = database.version() }
+                if version == migration?.unnotedVersion, !isFullyNoted { version = clock.version() }
                 try addFill(new, fill, field, row, to: &entries)
                 version = rowVersion
             } else if old ?? .null == new, mayHaveBeenSentOtherwise(field, new), !row.table.isAppendOnly {
@@ -433,12 +427,12 @@ final class ChangeCollector {
                 let tag = row.state.winner(.value, field.id)?.tag
                 if try sharedID(new, in: field).origin != tag { try addWrite(of: new, field, row, to: &entries) }
             } else if migration?.convertedColumns.contains(field.id) == true, let old,
-                try database.connection.converts(old, to: new)
+                try connection.converts(old, to: new)
             {
                 // SQLite converted the value, and does the same on every computer that migrates. But it may also
                 // have converted a value that was written for the new type.
-                if try database.value(of: field.id, rule: field.rule, in: row.state) != .some(old) {
-                    database.transaction.markChanged(row)
+                if try store.value(of: field.id, rule: field.rule, in: row.state) != .some(old) {
+                    store.markChanged(row)
                 }
             } else if row.table.isAppendOnly {
                 if !isReverted { try revert(row, layout.key(of: values)) }
@@ -451,7 +445,7 @@ final class ChangeCollector {
         }
         let predecessor = predecessor == row.id ? nil : predecessor
         if !entries.isEmpty || predecessor != nil { try write(entries, to: row, predecessor: predecessor) }
-        if isReverted { try database.recordLostRow(row.shown, row) }
-        if isChanged { try database.save(row) }
+        if isReverted { try conflictLog.recordLostRow(row.shown, row) }
+        if isChanged { try store.save(row) }
     }
 }

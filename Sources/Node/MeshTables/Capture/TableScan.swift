@@ -17,7 +17,7 @@ final class TableScan {
     let table: Table
     let layout: TableLayout
     /// `nil` if the table is not compared, because triggers have noted all its changes.
-    let migration: ChangeCollector.Migration?
+    let migration: Migration?
     var basis: Basis?
     /// The number and time of the last note, which a restore would remove.
     var lastNote: [SQLValue]?
@@ -34,13 +34,13 @@ final class TableScan {
     private(set) var rowCount: Int64 = 0
     let holders: UniqueValueHolders
 
-    init(_ table: Table, _ layout: TableLayout, after migration: ChangeCollector.Migration?) {
+    init(_ table: Table, _ layout: TableLayout, after migration: Migration?) {
         (self.table, self.layout, self.migration) = (table, layout, migration)
         self.holders = UniqueValueHolders(layout)
     }
 
     /// Whether a later attempt has understood the table in the same way.
-    func fits(_ other: TableLayout, after later: ChangeCollector.Migration?) -> Bool {
+    func fits(_ other: TableLayout, after later: Migration?) -> Bool {
         guard other.definition.name == layout.definition.name, other.fields == layout.fields else { return false }
         guard let later else { return true }
         return migration?.newColumns.keys == later.newColumns.keys
@@ -50,24 +50,24 @@ final class TableScan {
     /// Takes all keys of the table, before any stored row is visited.
     func start(keys: [EncodedKey], nullKeyCount: Int64) { (unstoredKeys, rowCount) = (Set(keys), nullKeyCount) }
 
-    func visit(_ row: Row, _ writer: TableWriter) throws(TablesError) {
+    func visit(_ row: Row, _ view: TableView) throws(TablesError) {
         if try hasBareReference(row) { withBareReferences.insert(row.id) }
         if let migration, let key = row.shownKey {
             unstoredKeys.remove(EncodedKey(key))
             rowCount += 1
             if layout.hasAutomaticIDs, let id = key[0].integer { shownIDs.append(id) }
-            if try !isUnchanged(row, at: key, by: migration, in: writer.database) { unsettled.insert(row.id) }
+            if try !isUnchanged(row, at: key, by: migration, in: view.store) { unsettled.insert(row.id) }
             for (id, fill) in migration.newColumns { row[shown: id] = .some(fill.frequent) }
             holders.add(row, layout)
         }
-        if try !writer.isCurrent(row) { unsettled.insert(row.id) }
+        if try !view.isCurrent(row) { unsettled.insert(row.id) }
     }
 
     /// Whether a row has kept its values, and has in each new column the most frequent one and no rival of it.
     private func isUnchanged(
-        _ row: Row, at key: [SQLValue], by migration: ChangeCollector.Migration, in database: SharedDatabase
+        _ row: Row, at key: [SQLValue], by migration: Migration, in store: RowStore
     ) throws(TablesError) -> Bool {
-        guard let values = try database.connection.row(key, layout) else { return false }
+        guard let values = try store.connection.row(key, layout) else { return false }
         for index in layout.cells {
             let (field, value) = (layout.fields[index], values[index])
             if let fill = migration.newColumns[field.id] {
@@ -78,7 +78,7 @@ final class TableScan {
             } else if row[shown: field.id] ?? .null != value {
                 return false
             } else if migration.convertedColumns.contains(field.id),
-                try database.value(of: field.id, rule: field.rule, in: row.state) ?? .null != value
+                try store.value(of: field.id, rule: field.rule, in: row.state) ?? .null != value
             {
                 return false
             }

@@ -32,30 +32,3 @@ final class UniqueValueHolders {
         if keys.count > 2 * indexCount * Int(rowCount) { keys = [:] }
     }
 }
-
-extension SharedDatabase {
-    /// Returns the keys of the rows that have changed without a note, given how many are missing.
-    func replacedKeys(of table: Table, count: Int64) throws(TablesError) -> [[SQLValue]] {
-        guard let layout = table.layout else { return [] }
-        var keys: [[SQLValue]] = try missingRivals(of: table, layout)
-        if count > 0, keys.count != count {
-            let holders = UniqueValueHolders(layout)
-            try forEachRow(of: table) { holders.add($0, layout) }
-            layout.holders = holders
-            keys = try missingRivals(of: table, layout)
-        }
-        return keys.count == count ? keys : try differingKeys(of: table)
-    }
-
-    /// Returns the keys of the rivals that have left the table, and makes the others the holders of their values.
-    private func missingRivals(of table: Table, _ layout: TableLayout) throws(TablesError) -> [[SQLValue]] {
-        guard let holders = layout.holders else { return [] }
-        var keys: [[SQLValue]] = []
-        for rival in holders.rivals.sorted(by: { $0.value.precedes($1.value) }) {
-            let key = try rival.parts(count: layout.key.count).key
-            guard let row = try shownRow(key, of: table) else { continue }
-            if try connection.row(key, layout) == nil { keys.append(key) } else { holders.add(row, layout) }
-        }
-        return keys
-    }
-}

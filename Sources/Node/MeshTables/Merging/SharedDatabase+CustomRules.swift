@@ -15,7 +15,7 @@ extension SharedDatabase {
         _ name: String, _ function: @escaping @Sendable (SQLValue, SQLValue) -> SQLValue
     ) throws(TablesError) {
         try connection.define(name, argumentCount: 2, isDeterministic: true) { function($0[0], $0[1]) }
-        loadedSchema = nil
+        catalog.invalidate()
     }
 }
 

@@ -65,7 +65,7 @@ extension TableWriter {
     /// Inserts the refused rows without triggers, and displaces the rows that they beat.
     @_optimize(none)
     func decide() throws(TablesError) {
-        for target in refused { if let key = target.row.shownKey { try database.runSilently(deletion, key) } }
+        for target in refused { if let key = target.row.shownKey { try triggerRunner.runSilently(deletion, key) } }
         for next in refused.map(candidate).sorted(by: { $0.beats($1) }) {
             var displaced: [(candidate: Candidate, row: RemovedRow)] = []
             let rejection = try insertSilently(RemovedRow(values: next.target.values, rowid: nil)) {
@@ -86,7 +86,7 @@ extension TableWriter {
                 of: try connection.row(matching: layout.key(of: next.target.values), layout) ?? next.target.values)
             trial.placed[EncodedKey(key)] = next
             trial.winners.append(next.target)
-            trial.losers += displaced.map { ($0.candidate.target, SharedDatabase.exclusion(by: key)) }
+            trial.losers += displaced.map { ($0.candidate.target, ParkedRows.exclusion(by: key)) }
         }
     }
 
@@ -100,19 +100,20 @@ extension TableWriter {
         }
         try connection.run("ROLLBACK TO mesh_trial; RELEASE mesh_trial")
         guard let rivalKey, !rivalKey.contains(.null) else { return nil }
-        return try database.shownRow(rivalKey, of: table)
+        return try store.shownRow(rivalKey, of: table)
     }
 
     /// Returns the shared row that has a key during the trial.
     private func candidate(at key: [SQLValue]) throws(TablesError) -> Candidate? {
         if let placed = trial.placed[EncodedKey(key)] { return placed }
-        guard let row = try database.shownRow(key, of: table) else { return nil }
+        guard let row = try store.shownRow(key, of: table) else { return nil }
         return candidate(try target(of: row))
     }
 
     /// Takes a row out of the table during the trial, and returns it unless it is not shared or has already left.
     func withhold(_ key: [SQLValue], _ reason: String) throws(TablesError) -> Target? {
-        guard !key.contains(.null), let target = try candidate(at: key)?.target, try database.runSilently(deletion, key)
+        guard !key.contains(.null), let target = try candidate(at: key)?.target,
+            try triggerRunner.runSilently(deletion, key)
         else { return nil }
         trial.losers.append((target, reason))
         return target
@@ -151,7 +152,7 @@ extension TableWriter {
         if let name = layout.definition.hiddenRowid {
             rowid = try connection.value("SELECT \(name) FROM \(layout.quotedName) WHERE \(layout.keyCondition)", key)
         }
-        try database.runSilently(deletion, key)
+        try triggerRunner.runSilently(deletion, key)
         return RemovedRow(values: values, rowid: rowid)
     }
 
@@ -177,15 +178,15 @@ extension TableWriter {
             """
         connection.enableTriggers(false)
         while true {
-            database.hooks.reported = nil
+            file.hooks.reported = nil
             do throws(TablesError) {
                 try connection.run(probe, values)
             } catch {
                 guard let rejection = error.rejection else { throw error }
                 return rejection
             }
-            guard let key = database.hooks.reported else { return nil }
-            guard try displacing(key) else { return SharedDatabase.exclusion(by: key) }
+            guard let key = file.hooks.reported else { return nil }
+            guard try displacing(key) else { return ParkedRows.exclusion(by: key) }
         }
     }
 }

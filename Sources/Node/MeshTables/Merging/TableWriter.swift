@@ -1,25 +1,25 @@
 import MeshCore
 
 /// Makes one table show the state of changed rows, with one statement per row where its constraints allow.
-final class TableWriter {
-    typealias RowStatement = SharedDatabase.RowStatement
+final class TableWriter: DatabasePart {
+    typealias Target = TableView.Target
 
-    /// A live row and what its table should hold.
-    struct Target {
-        let row: Row
-        var values: [SQLValue]
-        /// The indices of the fields that differ from the table; all of them if the row is not there.
-        var changed: [Int] = []
-        /// The indices of the fields that nobody has written, and that get their default or keep a former value.
-        var defaulted: [Int] = []
-    }
-
-    let database: SharedDatabase
+    let file: DatabaseFile
+    private let clock: AuthorClock
+    private let catalog: Catalog
+    private let idIndex: IDIndex
+    let store: RowStore
+    private let conflictLog: ConflictLog
+    private let editor: RowEditor
+    private let tombstones: Tombstones
+    private let parking: ParkedRows
+    private let orphanTracker: OrphanTracker
+    let triggerRunner: TriggerRunner
+    let view: TableView
     let table: Table
     let layout: TableLayout
     let insertion: RowStatement
     let deletion: RowStatement
-    var connection: Connection { database.connection }
 
     private var deleted: [Row] = []
     /// Copies of the rows that give up their place in the table for that of their predecessor.
@@ -35,72 +35,28 @@ final class TableWriter {
     private let isParent: Bool
     private var parentChanges: [ParentChange] = []
 
-    init(_ database: SharedDatabase, _ table: Table, _ layout: TableLayout) {
-        self.database = database
+    init(_ parts: DatabaseParts, _ table: Table, _ layout: TableLayout) {
+        (file, clock, catalog, idIndex, store) = (parts.file, parts.clock, parts.catalog, parts.idIndex, parts.store)
+        (conflictLog, editor, tombstones, parking) = (parts.conflictLog, parts.editor, parts.tombstones, parts.parking)
+        (orphanTracker, triggerRunner) = (parts.orphanTracker, parts.triggerRunner)
+        self.view = store.view(of: table, layout)
         self.table = table
         self.layout = layout
         self.insertion = RowStatement("INSERT", layout.insertion)
         self.deletion = RowStatement("DELETE", "FROM \(layout.quotedName) WHERE \(layout.keyCondition)")
         let name = table.name.folded
-        self.isParent = database.foreignKeys.contains { $0.parent == name }
-    }
-
-    // MARK: - What the table should hold
-
-    /// Returns the values that the table last held for a row that is in it.
-    func shownValues(of row: Row) -> [SQLValue] {
-        guard row.shownKey != nil else { return [SQLValue](repeating: .null, count: layout.fields.count) }
-        var values = layout.fields.map { row[shown: $0.id] ?? .null }
-        for (index, value) in zip(layout.key, row.shownKey ?? []) { values[index] = value }
-        return values
+        self.isParent = catalog.foreignKeys.contains { $0.parent == name }
     }
 
     func target(of row: Row) throws(TablesError) -> Target {
-        let isShown = row.shownKey != nil
-        let shown = shownValues(of: row)
-        var target = Target(row: row, values: shown)
-        for (index, value) in zip(layout.key, try database.key(of: row)) {
-            let isConverted =
-                isShown && !layout.fields[index].affinity.preserves(value) && value.isEquivalent(to: shown[index])
-            if !isConverted { target.values[index] = layout.fields[index].affinity.convertingInteger(value) }
-        }
-        for index in layout.cells {
-            let field = layout.fields[index]
-            if let value = try database.value(of: field.id, rule: field.rule, in: row.state) {
-                target.values[index] = value
-            } else if !isShown {
-                target.values[index] = try connection.evaluate(default: field.defaultValue)
-                target.defaulted.append(index)
-            } else if successors.contains(row.id) {
-                // The value comes from the row's former key, so no other database would know it.
-                target.defaulted.append(index)
-            }
-        }
-        guard isShown else {
-            target.changed = Array(shown.indices)
-            return target
-        }
-        target.changed = shown.indices.filter { index in
-            let value = target.values[index]
-            guard value != shown[index] else { return false }
-            return layout.fields[index].affinity.preserves(value) || !value.isEquivalent(to: shown[index])
-        }
-        return target
-    }
-
-    /// Whether the table shows a row as it should.
-    func isCurrent(_ row: Row) throws(TablesError) -> Bool {
-        guard row.state.isAlive, row.shownKey != nil else { return !row.state.isAlive && row.shownKey == nil }
-        return try target(of: row).changed.isEmpty
+        try view.target(of: row, isSuccessor: successors.contains(row.id))
     }
 
     // MARK: - Writing
 
     /// Takes the changed rows, and pairs deletions with insertions that continue the same row of the table.
     func prepare(_ rows: [Row]) throws(TablesError) {
-        for found in try connection.all("SELECT k, reason FROM mesh_parked WHERE t = ?", [table.sqlID]) {
-            parked[EncodedKey(found[0])] = found[1].string
-        }
+        parked = try parking.reasons(in: table)
         var leaving: [EncodedKey: Row] = [:]
         for row in rows {
             if row.state.isAlive { alive.append(row) } else { deleted.append(row) }
@@ -109,8 +65,8 @@ final class TableWriter {
         // All rows leave before any arrives, because keys may be shifted or swapped.
         var moves: [(row: Row, key: [SQLValue], shown: [SQLValue?])] = []
         for row in alive where row.predecessor != nil || row.shownKey == nil && !leaving.isEmpty {
-            var source = row.predecessor.flatMap { database.transaction.changedRow($0.id, of: table) }
-            if source == nil, let other = leaving[EncodedKey(try database.key(of: row))], other.wasDuplicate {
+            var source = row.predecessor.flatMap { store.changedRow($0.id, of: table) }
+            if source == nil, let other = leaving[EncodedKey(try idIndex.key(of: row))], other.wasDuplicate {
                 source = other
             }
             guard let source, source !== row, let key = source.shownKey,
@@ -132,7 +88,7 @@ final class TableWriter {
 
     /// Merges and inserts a new row, so that a large batch need not be held in memory, or returns false.
     func insertAtOnce(_ entries: [Entry], into row: Row) throws(TablesError) -> Bool {
-        guard database.transaction.changedRow(row.id, of: table) == nil, try !database.hasDeletedHashes,
+        guard store.changedRow(row.id, of: table) == nil, try !tombstones.hasDeletedHashes,
             entries.isOneInsertion
         else { return false }
         row.state.join(entries)
@@ -147,7 +103,7 @@ final class TableWriter {
             try recordParentChange(of: row, to: nil)
         }
         for row in deleted {
-            try database.noteMerge(ofDeleted: row)
+            try orphanTracker.noteMerge(ofDeleted: row)
             if let key = row.shownKey {
                 if let actual = try connection.row(key, layout) {
                     try run(deletion, key)
@@ -157,10 +113,10 @@ final class TableWriter {
                 row.shownKey = nil
             }
             if try unpark(row) {
-                _ = try database.takeOrphanMark(of: row)
+                _ = try parking.takeOrphanMark(of: row)
                 try recordMerge(ofParked: row)
             }
-            try database.save(row)
+            try store.save(row)
         }
     }
 
@@ -170,7 +126,7 @@ final class TableWriter {
     ///   - writers: The writers of all tables, of which those of the parents have run.
     ///   - afterUpdates: Runs before the insertions, whose triggers may need the keys that children give up.
     func placeRows(after writers: [TableWriter], afterUpdates: () throws(TablesError) -> Void) throws(TablesError) {
-        let links = database.links.filter { $0.child === table }
+        let links = catalog.links.filter { $0.child === table }
         // Triggers should not see a row come and go whose parent turns out to be parked.
         var refusedParents = links.map { link in
             let targets = writers.first { $0.table === link.parent }?.refused ?? []
@@ -199,8 +155,9 @@ final class TableWriter {
 
     @discardableResult
     func run(_ statement: RowStatement, _ values: [SQLValue]) throws(TablesError) -> Bool {
-        guard layout.hasTriggers else { return try database.runSilently(statement, values) }
-        return try database.runWithTriggers(statement, values, on: layout.definition, isTarget: layout.isTriggerTarget)
+        guard layout.hasTriggers else { return try triggerRunner.runSilently(statement, values) }
+        return try triggerRunner.runWithTriggers(
+            statement, values, on: layout.definition, isTarget: layout.isTriggerTarget)
     }
 
     /// Runs an update that gives a row another id, after moving the row in the virtual tables that would not follow.
@@ -210,7 +167,7 @@ final class TableWriter {
         try connection.run("SAVEPOINT mesh_renumbering")
         defer { if !connection.isIdle { try? connection.run("RELEASE mesh_renumbering") } }
         do throws(TablesError) {
-            try database.moveInVirtualTables(values, to: id, self)
+            try triggerRunner.moveInVirtualTables(values, to: id, self)
             return try run(update, arguments)
         } catch {
             if !connection.isIdle { try connection.run("ROLLBACK TO mesh_renumbering") }
@@ -220,11 +177,11 @@ final class TableWriter {
 
     /// Lists a row as it was in the table, if a remote change has replaced a value that capture had missed.
     private func listMissedChange(of row: Row, _ actual: [SQLValue], in replaced: [Int]) throws(TablesError) {
-        let shown = shownValues(of: row)
+        let shown = view.shownValues(of: row)
         guard replaced.contains(where: { actual[$0] != shown[$0] }) else { return }
         var values = [SQLValue?](repeating: .none, count: table.columns.count)
         for (field, value) in zip(layout.fields, actual) { values[field.id] = .some(value) }
-        try database.recordLostRow(values, row, isReplaced: true)
+        try conflictLog.recordLostRow(values, row, isReplaced: true)
     }
 
     /// Writes a row and saves it, or returns why the table refuses it.
@@ -233,7 +190,7 @@ final class TableWriter {
         do throws(TablesError) {
             if row.shownKey == nil {
                 if parked[row.id] != nil, row[shown: table.key[0]] != .none {
-                    try database.keepingChildren(of: table) { () throws(TablesError) in
+                    try triggerRunner.keepingChildren(of: table) { () throws(TablesError) in
                         try run(insertion, target.values)
                     }
                     recordParking(of: row, target.values, isReturn: true)
@@ -258,15 +215,11 @@ final class TableWriter {
                     // The row was deleted without a note, and another may be about to take its key.
                     row.shownKey = nil
                     if table.isAppendOnly { return try place(try self.target(of: row)) }
-                    let values = try database.values(of: row.state, table)
-                    try database.recordLostRow(values, row)
-                    for loser in row.state.losers {
-                        var lost = values
-                        lost[loser.column] = try database.lostValue(of: loser, in: row.state)
-                        try database.recordLostRow(lost, row)
-                    }
-                    try database.write(row.state.deletion(), to: row)
-                    try database.save(row)
+                    let values = try store.values(of: row.state, table)
+                    try conflictLog.recordLostRow(values, row)
+                    try conflictLog.recordLosers(of: row, in: values)
+                    try editor.write(row.state.deletion(), to: row)
+                    try store.save(row)
                     return nil
                 }
                 try listMissedChange(of: row, actual, in: changed.filter { actual[$0] != target.values[$0] })
@@ -289,7 +242,7 @@ final class TableWriter {
         }
         if row.shownKey == nil { row.shown = [SQLValue?](repeating: .none, count: table.columns.count) }
         if layout.hasAutomaticIDs, row.shownKey?[0] != values[layout.key[0]] {
-            try database.reserve(values[layout.key[0]], for: row)
+            try idIndex.reserve(values[layout.key[0]], for: row)
         }
         row.shownKey = layout.key(of: values)
         for index in target.changed where !layout.key.contains(index) {
@@ -297,51 +250,50 @@ final class TableWriter {
         }
         if !target.defaulted.isEmpty {
             // A default may differ between computers or over time, so it is shared like any other value.
-            let version = database.version()
+            let version = clock.version()
             let entries = target.defaulted.map {
                 Entry(
                     column: layout.fields[$0].id, kind: .value, rank: .declaredDefault, version: version,
                     value: values[$0])
             }
-            try database.write(entries, to: row)
+            try editor.write(entries, to: row)
         }
         if try unpark(row) {
-            database.notify("\(table.name) \(layout.key(of: values).listed) is no longer parked")
-            if try database.takeOrphanMark(of: row) { database.transaction.returnedRows.append(row) }
+            notify("\(table.name) \(layout.key(of: values).listed) is no longer parked")
+            if try parking.takeOrphanMark(of: row) { parking.noteReturn(of: row) }
         }
-        try database.save(row)
+        try store.save(row)
     }
 
     // MARK: - Parked rows
 
     func park(_ target: Target, _ reason: String) throws(TablesError) {
         let row = target.row
-        if let key = row.shownKey, let actual = try connection.row(key, layout), actual != shownValues(of: row) {
+        if let key = row.shownKey, let actual = try connection.row(key, layout), actual != view.shownValues(of: row) {
             // A change that capture missed may be all that excludes the row, so it is tried again without it.
             for (field, value) in zip(layout.fields, actual) { row[shown: field.id] = .some(value) }
-            try database.recordLostRow(row.shown, row, isReplaced: true)
-            database.transaction.touchedTables.insert(table.id)
+            try conflictLog.recordLostRow(row.shown, row, isReplaced: true)
+            transaction.touchedTables.insert(table.id)
         }
         if let key = row.shownKey {
-            try database.keepingChildren(of: table) { () throws(TablesError) in try run(deletion, key) }
-            recordParking(of: row, shownValues(of: row), isReturn: false)
+            try triggerRunner.keepingChildren(of: table) { () throws(TablesError) in try run(deletion, key) }
+            recordParking(of: row, view.shownValues(of: row), isReturn: false)
             // A row that was in the table keeps its id, which shows on its return that it may have children.
             (row.shownKey, row.shown) = (nil, [])
             row[shown: table.key[0]] = .some(key[0])
         }
-        try database.save(row)
+        try store.save(row)
         let earlier = parked.updateValue(reason, forKey: row.id)
         guard earlier != reason else { return }
-        try connection.run(
-            "INSERT OR REPLACE INTO mesh_parked VALUES (?, ?, ?)", [table.sqlID, row.id.value, SQLValue(reason)])
+        try parking.setReason(reason, for: row)
         if earlier == nil {
-            database.notify("\(table.name) \(layout.key(of: target.values).listed) is parked: \(reason)")
+            notify("\(table.name) \(layout.key(of: target.values).listed) is parked: \(reason)")
         }
     }
 
     private func unpark(_ row: Row) throws(TablesError) -> Bool {
         guard !parked.isEmpty, parked.removeValue(forKey: row.id) != nil else { return false }
-        try connection.run("DELETE FROM mesh_parked WHERE t = ? AND k = ?", [table.sqlID, row.id.value])
+        try parking.setReason(nil, for: row)
         return true
     }
 
@@ -349,15 +301,15 @@ final class TableWriter {
 
     private func recordParentChange(of row: Row, to values: [SQLValue]?) throws(TablesError) {
         guard isParent else { return }
-        let old = shownValues(of: row)
+        let old = view.shownValues(of: row)
         var change = ParentChange(layout.definition, old: old, new: values, context: row.remoteContext)
         change.row = row
         change.isRenumbering = values.map { layout.key(of: $0) != row.shownKey } == true && !successors.contains(row.id)
         if layout.hasAutomaticIDs, values == nil { change.origin = try row.id.parts(count: 1).origins.first ?? 0 }
-        if values == nil { change.heir = try database.keyOfHeir(of: row) }
+        if values == nil { change.heir = try orphanTracker.keyOfHeir(of: row) }
         parentChanges.append(change)
         // Shared children follow a new id that arrives together with the deletion.
-        if layout.hasAutomaticIDs, values == nil, case let id = try database.key(of: row)[0],
+        if layout.hasAutomaticIDs, values == nil, case let id = try idIndex.key(of: row)[0],
             id.referencedID != old[layout.key[0]].referencedID
         {
             change.old[layout.key[0]] = id
@@ -371,7 +323,7 @@ final class TableWriter {
     private func recordParking(of row: Row, _ values: [SQLValue], isReturn: Bool) {
         guard isParent, layout.hasAutomaticIDs else { return }
         var absent = values
-        absent[layout.key[0]] = SharedDatabase.placeholder(forParked: row)
+        absent[layout.key[0]] = ParkedRows.placeholder(forParked: row)
         var change = ParentChange(
             layout.definition, old: isReturn ? absent : values, new: isReturn ? values : absent, context: nil)
         (change.isRenumbering, change.isParking, change.row) = (true, true, row)
@@ -379,8 +331,8 @@ final class TableWriter {
     }
 
     private func recordMerge(ofParked row: Row) throws(TablesError) {
-        guard isParent, let heir = try database.keyOfHeir(of: row) else { return }
-        let key = layout.hasAutomaticIDs ? [SharedDatabase.placeholder(forParked: row)] : try database.key(of: row)
+        guard isParent, let heir = try orphanTracker.keyOfHeir(of: row) else { return }
+        let key = layout.hasAutomaticIDs ? [ParkedRows.placeholder(forParked: row)] : try idIndex.key(of: row)
         var old = [SQLValue](repeating: .null, count: layout.fields.count)
         for (index, value) in zip(layout.key, key) { old[index] = value }
         var change = ParentChange(layout.definition, old: old, new: nil, context: nil)
@@ -390,8 +342,8 @@ final class TableWriter {
 
     private func recordArrival(of row: Row, _ values: [SQLValue], isRenumbered: Bool) throws(TablesError) {
         guard isParent, layout.hasAutomaticIDs else { return }
-        try database.noteTakenID(values[layout.key[0]], of: table)
-        guard isRenumbered || row.remoteContext?.covers(database.transaction.earlierProgress) == false else { return }
+        try idIndex.noteTakenID(values[layout.key[0]], of: table)
+        guard isRenumbered || row.remoteContext?.covers(transaction.earlierProgress) == false else { return }
         var change = ParentChange(layout.definition, old: values, new: nil, context: row.remoteContext)
         (change.isArrival, change.isLocal) = (true, isRenumbered)
         change.origin = try row.id.parts(count: 1).origins.first ?? 0

@@ -31,7 +31,7 @@ final class Table {
     var isBehind: Bool = false { didSet { rowsBehind = nil } }
     /// The only rows that may differ, if that is known.
     private(set) var rowsBehind: Set<EncodedKey>?
-    /// Whether lists name rows that it has yet to show.
+    /// Whether ``UnshownRows`` holds rows that have yet to be written to the table.
     var hasUnshownRows: Bool = false
     /// Whether the table was created again, and its rows have yet to be copied back.
     var isRebuilding: Bool = false

@@ -25,7 +25,7 @@ final class PrivateCopy {
     init(of original: Connection) throws(TablesError) {
         self.connection = try Connection("")
         try original.backUp(to: connection)
-        // The names of triggers, and the count of migrations, depend on it.
+        // Trigger names and the detection of migrations use `schema_version`, which a backup does not copy.
         try connection.run("PRAGMA schema_version = \(try original.integer("PRAGMA schema_version"))")
         try connection.run("PRAGMA cache_size = \(try original.integer("PRAGMA cache_size"))")
         connection.checksForeignKeys = false
@@ -33,7 +33,7 @@ final class PrivateCopy {
         self.triggers = try connection.triggers()
         self.lastNote = try connection.lastNote
         self.lastLogEntry = try connection.integer("SELECT max(n) FROM mesh_log")
-        // Replaying its removal would end the next redo log halfway.
+        // If this removal were recorded, the redo log would delete its own commit mark while it is replayed.
         try connection.remove(RedoLog.setting)
         try recordWrites()
     }

@@ -15,39 +15,42 @@ struct Rehearsal {
         case impossible(reason: String)
     }
 
-    /// A random number that every ordinary transaction removes, so that a rehearsal notices it.
+    /// Names a random number in `mesh_state`, which every ordinary transaction removes to invalidate the rehearsal.
     static let setting: String = "rehearsal"
 
-    private let database: SharedDatabase
+    private let runner: TransactionRunner
+    private let file: DatabaseFile
     private let copy: PrivateCopy
     private let token: SQLValue
     /// When the copy was made, by the database's clock and by that of the notes.
     private let time: (wall: Instant, system: Instant)
     private let transaction: Transaction = Transaction()
     private var sidecar: Sidecar.Content?
+    private var connection: Connection { file.connection }
 
     /// - Parameters:
     ///   - attempt: The one that was too long; later writes must not undo what it has recognized.
     ///   - body: All of the transaction between its `BEGIN` and `COMMIT`.
     @_optimize(none)
     static func run<Result>(
-        _ attempt: Transaction, in database: SharedDatabase, _ body: () throws(TablesError) -> Result
+        _ attempt: Transaction, in runner: TransactionRunner, _ body: () throws(TablesError) -> Result
     )
         throws(TablesError) -> Outcome<Result>
     {
-        guard try PrivateCopy.hasRoom(for: database.connection) else {
+        let connection = runner.connection
+        guard try PrivateCopy.hasRoom(for: connection) else {
             return .impossible(reason: "the disk has too little room for a temporary copy of the file")
         }
-        defer { database.loadedSchema = nil }
-        try repairBookkeeping(of: database)
-        try database.moveJournalInSlices()
-        try database.connection.run("INSERT OR IGNORE INTO mesh_state VALUES (?, random())", [SQLValue(setting)])
-        // Catching up and sharing can each find tables without triggers.
+        defer { runner.catalog.invalidate() }
+        try repairBookkeeping(of: runner)
+        try runner.longValues.moveJournalInSlices()
+        try connection.run("INSERT OR IGNORE INTO mesh_state VALUES (?, random())", [SQLValue(setting)])
+        // An attempt restarts when it finds a table without triggers, which catching up and sharing can each do once.
         for _ in 0..<3 {
             var rehearsal: Rehearsal
             let result: Result?
             do throws(TablesError) {
-                guard let begun = try Rehearsal(database) else { return .overtaken }
+                guard let begun = try Rehearsal(runner) else { return .overtaken }
                 (rehearsal, begun.transaction.overlaps) = (begun, attempt.overlaps)
                 result = try rehearsal.perform(body)
             } catch {
@@ -62,45 +65,48 @@ struct Rehearsal {
 
     /// Creates dropped tables again, and leaves the comparison of the rows to the next transaction.
     @_optimize(none)
-    private static func repairBookkeeping(of database: SharedDatabase) throws(TablesError) {
-        guard try !database.connection.hasAllBookkeeping else { return }
-        try database.begin("BEGIN IMMEDIATE", Transaction())
-        defer { database.end() }
-        try database.takeJournal(hasLostNotes: try database.prepareBookkeeping())
-        // The former triggers go on writing until then.
-        try database.widenNotes(to: 2 + (database.tables.map { $0.key.count }.max() ?? 0))
-        try database.saveTables()
-        try database.connection.remove("schema")
-        try database.connection.run("COMMIT")
-        try database.journal?.commit()
-        database.publishNotices()
+    private static func repairBookkeeping(of runner: TransactionRunner) throws(TablesError) {
+        let (file, connection) = (runner.file, runner.connection)
+        guard try !connection.hasAllBookkeeping else { return }
+        try file.begin("BEGIN IMMEDIATE", Transaction())
+        defer { file.end() }
+        try file.takeJournal(hasLostNotes: try runner.setup.prepareBookkeeping())
+        // The existing triggers keep writing notes, so the new table needs all their columns.
+        try file.widenNotes(to: 2 + (runner.catalog.tables.map { $0.key.count }.max() ?? 0))
+        try runner.catalog.saveTables()
+        try connection.remove("schema")
+        try connection.run("COMMIT")
+        try file.journal?.commit()
+        file.publishNotices()
     }
 
-    private init?(_ database: SharedDatabase) throws(TablesError) {
-        try database.begin("BEGIN", Transaction())
-        defer { database.end() }
+    private init?(_ runner: TransactionRunner) throws(TablesError) {
+        let (file, connection) = (runner.file, runner.connection)
+        try file.begin("BEGIN", Transaction())
+        defer { file.end() }
         let system = SharedDatabase.systemTime()
-        (self.database, self.token) = (database, try database.connection.setting(Self.setting))
-        guard token != .null, database.overlay == nil, try !database.hasPartsToReplay else { return nil }
-        self.time = (database.wallClock(), system)
-        database.sidecar.reload()
-        self.copy = try PrivateCopy(of: database.connection)
+        (self.runner, self.file, self.token) = (runner, file, try connection.setting(Self.setting))
+        guard token != .null, file.overlay == nil, try !file.hasPartsToReplay else { return nil }
+        self.time = (runner.clock.wallClock(), system)
+        file.sidecar.reload()
+        self.copy = try PrivateCopy(of: connection)
     }
 
     /// Returns `nil` if a shared table turns out to have had no triggers when the copy was made.
     private mutating func perform<Result>(_ body: () throws(TablesError) -> Result) throws(TablesError) -> Result? {
-        let file = (database.connection, database.hooks, database.journal, database.sidecar)
-        let (clock, timeOfWrite, now) = (database.wallClock, database.timeOfWrite, time.wall)
+        let original = (file.connection, file.hooks, file.journal, file.sidecar)
+        let (wallClock, timeOfWrite, now) = (runner.clock.wallClock, runner.clock.timeOfWrite, time.wall)
         defer {
-            sidecar = database.sidecar.content
-            (database.connection, database.hooks, database.journal, database.sidecar) = file
-            (database.wallClock, database.timeOfWrite) = (clock, timeOfWrite)
+            sidecar = file.sidecar.content
+            (file.connection, file.hooks, file.journal, file.sidecar) = original
+            (runner.clock.wallClock, runner.clock.timeOfWrite) = (wallClock, timeOfWrite)
         }
-        (database.connection, database.hooks, database.journal) = (copy.connection, copy.hooks, nil)
-        (database.sidecar.isDetached, database.loadedSchema) = (true, nil)
-        // A write gets no timestamp before that of the last batch, so the later ones would lose their times.
-        (database.wallClock, database.timeOfWrite) = ({ now }, { note, _ in timeOfWrite(note, clock()) })
-        (database.transaction, transaction.triggersOfOriginal) = (transaction, copy.triggers)
+        (file.connection, file.hooks, file.journal) = (copy.connection, copy.hooks, nil)
+        file.sidecar.isDetached = true
+        runner.catalog.invalidate()
+        // The clock stops at the time of the copy; a later batch would force later timestamps on the writes since.
+        (runner.clock.wallClock, runner.clock.timeOfWrite) = ({ now }, { note, _ in timeOfWrite(note, wallClock()) })
+        (file.transaction, transaction.triggersOfOriginal) = (transaction, copy.triggers)
         try copy.connection.run("BEGIN")
         do throws(TablesError) {
             return .some(try body())
@@ -111,11 +117,11 @@ struct Rehearsal {
     }
 
     private func installInterimTriggers() throws(TablesError) -> Bool {
-        try database.begin("BEGIN IMMEDIATE", Transaction())
-        defer { database.end() }
-        guard try copy.matches(database.connection, in: database.tables) else { return false }
-        try database.installInterimTriggers(on: database.tables)
-        try database.connection.run("COMMIT")
+        try file.begin("BEGIN IMMEDIATE", Transaction())
+        defer { file.end() }
+        guard try copy.matches(connection, in: runner.catalog.tables) else { return false }
+        try runner.installer.installInterimTriggers(on: runner.catalog.tables)
+        try connection.run("COMMIT")
         return true
     }
 
@@ -124,35 +130,35 @@ struct Rehearsal {
         guard !transaction.needsLock, try copy.hasOnlyBookkeepingWrites else {
             return .impossible(reason: "rows had to get other ids together with a long migration or transaction")
         }
-        let file = database.connection
-        guard try copy.matches(file, in: database.tables) else { return .outdated }
-        let log = try RedoLog(in: database)
+        guard try copy.matches(connection, in: runner.catalog.tables) else { return .outdated }
+        let log = try RedoLog(in: runner.longValues)
         try copy.addWrites(to: log)
         var failure: Outcome<Result> = .overtaken
         func prepare() throws(TablesError) -> Bool {
-            guard try file.setting(Self.setting) == token, database.overlay == nil, try file.has(note: copy.lastNote)
+            guard try connection.setting(Self.setting) == token, file.overlay == nil,
+                try connection.has(note: copy.lastNote)
             else { return false }
             failure = .outdated
-            guard try copy.matches(file, in: database.tables) else { return false }
+            guard try copy.matches(connection, in: runner.catalog.tables) else { return false }
             try promoteInterimNotes()
-            for statement in transaction.schemaChanges { try file.run(statement) }
+            for statement in transaction.schemaChanges { try connection.run(statement) }
             return true
         }
         func finish() throws(TablesError) {
-            if let sidecar, sidecar != database.sidecar.content { database.sidecar.save(sidecar) }
-            database.transaction = transaction
-            try database.finish(collectedUntil: time.system)
+            if let sidecar, sidecar != file.sidecar.content { file.sidecar.save(sidecar) }
+            file.transaction = transaction
+            try runner.finish(collectedUntil: time.system)
         }
         return try log.commit(if: prepare, then: finish) ? .committed(result) : failure
     }
 
     /// Makes ordinary notes of those that interim triggers have left since the copy, whose rows were all compared.
     private func promoteInterimNotes() throws(TablesError) {
-        for table in database.tables {
+        for table in runner.catalog.tables {
             let values = [copy.lastNote?[0] ?? 0, table.sqlID]
             let isInterim = table.isCaptured(by: copy.triggers.filter { $0.owner == nil || $0.isInterim })
-            try database.connection.run("DELETE FROM mesh_notes WHERE n > ? AND t = \(isInterim ? "" : "-")?", values)
-            try database.connection.run("UPDATE mesh_notes SET t = -t WHERE n > ? AND t = -?", values)
+            try connection.run("DELETE FROM mesh_notes WHERE n > ? AND t = \(isInterim ? "" : "-")?", values)
+            try connection.run("UPDATE mesh_notes SET t = -t WHERE n > ? AND t = -?", values)
         }
     }
 }

@@ -70,7 +70,7 @@ struct RowState: Equatable {
     }
 
     /// Returns the entries that delete the row, as far as it was seen.
-    func deletion(where isSeen: (Entry) -> Bool = { _ in true }) -> [Entry] {
+    func deletion(marked mark: SQLValue = .null, where isSeen: (Entry) -> Bool = { _ in true }) -> [Entry] {
         var seen = SyncProgress()
         for entry in entries where entry.version.author != .implicitWriter && isSeen(entry) {
             seen[entry.version.author] = max(seen[entry.version.author], entry.version.stamp)
@@ -79,7 +79,9 @@ struct RowState: Equatable {
             $0.kind == .insertion && ($0.rank < .write || $0.version.author == .legacyWriter)
         }
         return seen.stamps.map {
-            Entry(kind: .deletion, version: WriteVersion(stamp: $0.value, author: $0.key), tag: isPreexisting ? 1 : 0)
+            Entry(
+                kind: .deletion, version: WriteVersion(stamp: $0.value, author: $0.key), tag: isPreexisting ? 1 : 0,
+                value: mark)
         }
     }
 

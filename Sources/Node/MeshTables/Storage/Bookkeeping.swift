@@ -49,6 +49,7 @@ enum Bookkeeping {
 }
 
 extension Connection {
+    /// Returns a *setting*: a named value in `mesh_state`, or NULL if there is none.
     func setting(_ name: String) throws(TablesError) -> SQLValue {
         try value("SELECT value FROM mesh_state WHERE name = ?", [SQLValue(name)]) ?? .null
     }
@@ -105,82 +106,6 @@ extension Connection {
             found.insert(table)
         }
         return found
-    }
-}
-
-extension SharedDatabase {
-    func setting(_ name: String) throws(TablesError) -> SQLValue {
-        if let value = try overlay?.setting(name), value != .null { return value }
-        return try connection.setting(name)
-    }
-
-    func set(_ name: String, to value: SQLValue) throws(TablesError) { try store.set(name, to: value) }
-
-    /// Creates, upgrades or repairs the bookkeeping tables, and reads the records of the shared tables.
-    ///
-    /// - Returns: Whether `mesh_notes` was missing.
-    @_optimize(none)
-    func prepareBookkeeping() throws(TablesError) -> Bool {
-        let found = try connection.bookkeepingTables()
-        if found.contains("mesh_tables"), try connection.compilationError("SELECT noted FROM mesh_tables") == nil {
-            try upgradeFromFormat1()
-            return true
-        }
-        if found.contains("mesh_tables") { try readTables() }
-        // A redo log cannot be replayed without all tables, and may be half done.
-        let isTorn = try connection.committedRedoLog != .null && found.count < Bookkeeping.columns.count
-        let isUsable = !isTorn && found.isSuperset(of: ["mesh_state", "mesh_tables", "mesh_authors", "mesh_rows"])
-        if !isUsable { for table in found { try connection.run("DROP TABLE \(table)") } }
-        try connection.run(Bookkeeping.allTables)
-        try connection.set("format", to: .integer(Bookkeeping.format))
-        let missing = Bookkeeping.columns.map { $0.table }.filter { !found.contains($0) }
-        if !isUsable {
-            // What was last shared is unknown, so the rows count as rows from before the sharing.
-            (tables, storedTables) = (tables.filter { $0.isShared }, [:])
-            for table in tables {
-                (table.wasCaptured, table.signature, table.fills) = (false, 0, [])
-                // The file may be older than its columns' names, and has to match them with those of peers again.
-                for id in table.columns.indices { table.columns[id].names.takeTokens() }
-            }
-        } else if !missing.isEmpty {
-            for table in tables { (table.isBehind, table.signature) = (true, 0) }
-            if !found.contains("mesh_log") { try connection.run("UPDATE mesh_authors SET forgotten = stamp") }
-            if !found.contains("mesh_numbers") { try restoreNumbers() }
-        }
-        if !missing.isEmpty, !tables.isEmpty {
-            notify("created again, after a drop: \(missing.joined(separator: ", "))")
-        }
-        return !found.contains("mesh_notes")
-    }
-
-    /// Records the lowest format that describes the file.
-    func saveFormat() throws(TablesError) {
-        let isSliced = try hasUnfinishedMerge || hasUnsentFills || hasUnshownRows ? true : hasLongValues
-        let format = SQLValue.integer(isSliced ? Bookkeeping.slicedFormat : Bookkeeping.format)
-        if try connection.setting("format") != format { try connection.set("format", to: format) }
-    }
-
-    // MARK: - The log
-
-    func loadProgress() throws(TablesError) {
-        var rows = try connection.all("SELECT author, stamp FROM mesh_authors")
-        rows += try overlay?.all("SELECT author, stamp FROM mesh_log ORDER BY n DESC LIMIT 1") ?? []
-        transaction.progress = SyncProgress(rows)
-        transaction.latest = transaction.progress.latest
-        if !transaction.progress.covers(committedProgress) { rewindCount += 1 }
-        committedProgress = transaction.progress
-    }
-
-    /// Appends a batch to the log.
-    func log(_ batch: Batch) throws(TablesError) {
-        try store.run(Bookkeeping.logBatch, batch.version.values + [.blob(batch.bytes)])
-        try advanceProgress(to: batch.version)
-    }
-
-    func advanceProgress(to version: WriteVersion) throws(TablesError) {
-        transaction.progress[version.author] = max(version.stamp, transaction.progress[version.author])
-        guard !transaction.isDeferred else { return }
-        try connection.run(Bookkeeping.advanceAuthor, version.values)
     }
 }
 

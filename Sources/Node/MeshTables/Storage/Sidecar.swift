@@ -101,51 +101,19 @@ struct Sidecar {
     }
 }
 
-/// The author ID of the file.
-extension SharedDatabase {
-    /// Loads the author ID, and returns whether the file may go on using it.
-    func isOriginal(peer: SyncProgress) throws(TablesError) -> Bool {
-        author = NodeID(try connection.setting("author").unsigned)
-        sidecar.reload()
-        guard author.rawValue > 0, let content = sidecar.content, content.inode == sidecar.inode else { return false }
-        let stamp = transaction.progress[author]
-        return try connection.setting("opening") == .integer(content.token) && max(content.stamp, peer[author]) <= stamp
-    }
-
-    func renewAuthor() throws(TablesError) {
-        let former = author
-        // A sidecar file that is ahead of its database tells what the original did after the backup.
-        var original = try connection.setting("opening").integer == sidecar.content?.token ? sidecar.content : nil
-        if let stamp = original?.stamp, stamp <= transaction.progress[former] { original = nil }
-        try takeNewAuthor()
-        if former.rawValue > 0 {
-            let stamp = HybridLogicalClock.Stamp(latestStamp(for: former, at: wallClock()).rawValue + 1)
-            var lastSent: WriteVersion?
-            // The journal's last batch may be gone without having been sent.
-            if let original, original.inode == sidecar.inode, try connection.hasNote(markedAs: original.journalMark) {
-                lastSent = WriteVersion(stamp: HybridLogicalClock.Stamp(original.stamp.rawValue + 1), author: former)
-            }
-            let version = WriteVersion(stamp: stamp, author: former)
-            transaction.inheritance = Transaction.Inheritance(
-                until: sidecar.inheritedUntil, version: version, countVersion: lastSent ?? version,
-                includesUnnoted: original?.unnotedStamp ?? .limit > transaction.progress[former],
-                lastSentVersion: lastSent)
-            let cause: String = lastSent != nil ? "has lost its journal" : "was copied, moved or restored"
-            notify("the file \(cause), and now writes as \(author) instead of \(former)")
-        }
-    }
-
-    func takeNewAuthor() throws(TablesError) {
-        author = NodeID(randomNumber() % ((1 << 48) - 16) + 16)
-        let token = Int64.random(in: 1..<(1 << 62))
-        try connection.set("author", to: SQLValue(unsigned: author.rawValue))
-        try connection.set("opening", to: .integer(token))
-        transaction.formerSidecar = transaction.formerSidecar ?? sidecar.content
-        sidecar.save(Sidecar.Content(token: token, inode: sidecar.inode, noteTime: sidecar.content?.noteTime ?? 0))
-    }
-
-    /// Takes a new author ID if a peer has batches of the current one that this file lacks.
-    package func noteProgress(ofPeer peer: SyncProgress) throws(TablesError) {
-        if peer[author] > transaction.progress[author] { try withCurrentState(peer: peer) {} }
-    }
+/// What a copy or a backup knows about the changes that it has in common with its original.
+///
+/// The file's own changes may be in a backup too, which would send them in the former author's name. So an own
+/// increment or insertion *closes* that slot, by an entry that is not live and thus wins against the backup's.
+struct Inheritance {
+    /// The Unix time in milliseconds up to which the notes are the original's.
+    let until: Int64
+    /// The version that their changes get.
+    let version: WriteVersion
+    /// The version of their increments; it replaces the original's if the file has all that those contain.
+    let countVersion: WriteVersion
+    /// Whether the original may also have sent changes that have no notes.
+    let includesUnnoted: Bool
+    /// The last batch of the former author, if the file has only lost the journal that recorded it.
+    let lastSentVersion: WriteVersion?
 }

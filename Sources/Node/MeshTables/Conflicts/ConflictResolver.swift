@@ -1,0 +1,107 @@
+import MeshCore
+
+/// Restores or dismisses a conflict, on request.
+///
+/// Restoring is an ordinary write, which reaches all machines. If a constraint refuses it, the conflict stays.
+final class ConflictResolver: DatabasePart {
+    let file: DatabaseFile
+    private let clock: AuthorClock
+    private let catalog: Catalog
+    private let idIndex: IDIndex
+    private let store: RowStore
+    private let editor: RowEditor
+    private let triggerRunner: TriggerRunner
+    private let transactions: Transactions
+    private let makeCollector: () -> ChangeCollector
+
+    init(_ parts: DatabaseParts) {
+        (file, clock, catalog, idIndex, store) = (parts.file, parts.clock, parts.catalog, parts.idIndex, parts.store)
+        (editor, triggerRunner, transactions) = (parts.editor, parts.triggerRunner, parts.transactions)
+        makeCollector = parts.makeCollector
+    }
+
+    /// Replaces the winning value with the losing one, or inserts a deleted row again.
+    @_optimize(none)
+    func restore(_ conflict: Conflict) throws {
+        guard !conflict.lost.isEmpty else { return try dismiss(conflict) }
+        let found = try transactions.withCurrentState { catalog.sharedTable(named: conflict.table) }
+        guard let found, let layout = found.layout else { throw TablesError.noTable(conflict.table) }
+        if try restoreUnderNewID(conflict) { return try dismiss(conflict) }
+        try transactions.withApplicationWrite {
+            let table = layout.quotedName
+            if let column = conflict.column {
+                try connection.run(
+                    "UPDATE OR ABORT \(table) SET \([column].assignments) WHERE \(layout.keyCondition)",
+                    conflict.lost + conflict.key)
+                if connection.changeCount == 0 { throw TablesError.noRow(table: conflict.table, key: conflict.key) }
+                let values = layout.fields.map { $0.name == column ? conflict.lost[0] : .null }
+                return try file.noteRestoration(of: layout.counters(in: values), at: conflict.key, in: found)
+            }
+            guard conflict.lost.count == layout.fields.count else {
+                throw TablesError.schemaAndRows(table: conflict.table)
+            }
+            var values = conflict.lost
+            let stored = try connection.value("SELECT k FROM mesh_conflicts WHERE n = ?", [.integer(conflict.id)])
+            if layout.hasAutomaticIDs, let stored, let shared = catalog.sharedTable(named: conflict.table),
+                try connection.row(conflict.key, layout) != nil,
+                case let lost = try store.row(EncodedKey(stored), of: shared),
+                lost.shownKey == nil, try layout.choosesIDs || !lost.id.parts(count: 1).origins.isEmpty
+            {
+                // SQLite has given the id to another row.
+                values[layout.key[0]] =
+                    layout.choosesIDs ? .null : .integer(try idIndex.highestID(of: shared, layout) &+ 1)
+            }
+            // `OR REPLACE` would delete other rows that have taken one of its unique values.
+            let assignments = layout.fields.map { $0.name }.assignments
+            try connection.run(
+                "UPDATE OR ABORT \(table) SET \(assignments) WHERE \(layout.keyCondition)",
+                values + layout.key(of: values))
+            if connection.changeCount == 0 { try connection.run("INSERT OR ABORT \(layout.insertion)", values) }
+            try file.noteRestoration(of: layout.counters(in: values), at: layout.key(of: values), in: found)
+        }
+        try dismiss(conflict)
+    }
+
+    /// Inserts a deleted row again whose automatic id another row has taken, or returns false for any other conflict.
+    ///
+    /// The row keeps its identity and is renumbered, so its conflict ends on all replicas and references to it follow.
+    @_optimize(none)
+    private func restoreUnderNewID(_ conflict: Conflict) throws(TablesError) -> Bool {
+        guard conflict.column == nil else { return false }
+        return try transactions.withTransaction { () throws(TablesError) in
+            guard let table = catalog.sharedTable(named: conflict.table), let layout = table.writableLayout,
+                layout.hasAutomaticIDs,
+                conflict.lost.count == layout.fields.count,
+                let stored = try connection.value("SELECT k FROM mesh_conflicts WHERE n = ?", [.integer(conflict.id)]),
+                case let row = try store.row(EncodedKey(stored), of: table), !row.state.isAlive, try row.id.hasOrigin,
+                try connection.row(conflict.key, layout) != nil
+            else { return false }
+            var values = conflict.lost
+            let id = SQLValue.integer(try idIndex.highestID(of: table, layout) &+ 1)
+            values[layout.key[0]] = id
+            // A row that the table refuses is an error, and must not park another.
+            try connection.run("SAVEPOINT mesh_trial")
+            try triggerRunner.runSilently(RowStatement("INSERT", layout.insertion), values)
+            try connection.run("ROLLBACK TO mesh_trial; RELEASE mesh_trial")
+            let collector = makeCollector()
+            (collector.version, collector.restoredCounters) = (clock.version(), layout.counters(in: values))
+            let tag = clock.randomNumber()
+            var entries = [
+                Entry(kind: .insertion, version: clock.version(), tag: tag),
+                Entry(kind: .number, version: clock.version(), value: id),
+            ]
+            for index in layout.cells {
+                try collector.addInsertion(
+                    of: values[index], layout.fields[index], row, over: row.state, tag: tag, to: &entries)
+            }
+            try editor.write(entries, to: row)
+            store.markChanged(row)
+            return true
+        }
+    }
+
+    /// Discards a losing value, on this replica only.
+    func dismiss(_ conflict: Conflict) throws(TablesError) {
+        try connection.run("DELETE FROM mesh_conflicts WHERE n = ?", [.integer(conflict.id)])
+    }
+}

@@ -1,0 +1,204 @@
+import MeshCore
+
+/// Divides the batches and snapshots that arrive into transactions.
+///
+/// A batch is applied atomically, unless the database works in slices and it is part of a first exchange or migration.
+final class Receiver: DatabasePart {
+    let file: DatabaseFile
+    private let longValues: LongValueStore
+    private let catalog: Catalog
+    private let store: RowStore
+    private let restores: InheritedChanges
+    private let matcher: SchemaMatcher
+    private let merger: Merger
+    private let snapshots: Snapshots
+    private let runner: TransactionRunner
+    private let longMerge: LongMerge
+    private let transactions: Transactions
+
+    init(_ parts: DatabaseParts) {
+        (file, longValues, catalog, store) = (parts.file, parts.longValues, parts.catalog, parts.store)
+        (restores, matcher, merger, snapshots) = (parts.restores, parts.matcher, parts.merger, parts.snapshots)
+        (runner, longMerge, transactions) = (parts.runner, parts.longMerge, parts.transactions)
+    }
+
+    /// Applies batches from other databases, each atomically.
+    func apply(_ batches: [Batch]) throws(TablesError) {
+        if file.worksInSlices, !batches.isEmpty {
+            try applyInSlices(batches)
+        } else {
+            try applyAtOnce(batches, among: batches)
+        }
+    }
+
+    /// - Parameters:
+    ///   - all: The batches that have arrived together with these.
+    ///   - refusesLongJoins: Whether to throw ``TablesError/interrupted`` if one joins two long columns or tables.
+    func applyAtOnce(_ batches: [Batch], among all: [Batch], refusesLongJoins: Bool = false) throws(TablesError) {
+        var peer = SyncProgress()
+        for batch in batches { peer[batch.author] = max(peer[batch.author], batch.stamp) }
+        if transaction.progress.covers(peer) {
+            let hasNew = try transactions.withCurrentState(peer: peer) { () throws(TablesError) in
+                for batch in batches where try !merger.isApplied(batch) { return true }
+                return false
+            }
+            guard hasNew else { return }
+        }
+        try transactions.withTransaction(peer: peer) { () throws(TablesError) in
+            try matcher.matchReusedNames(in: all)
+            transaction.refusesLongJoins = refusesLongJoins && file.takesDetours
+            for batch in batches where try !merger.tryApply(batch) { try merger.buffer(batch) }
+            transaction.refusesLongJoins = false
+            try merger.applyBuffered()
+        }
+    }
+
+    /// Applies batches in transactions of limited size.
+    func applyInSlices(_ batches: [Batch]) throws(TablesError) {
+        var (pace, rest) = (file.pace, batches[...])
+        while let first = rest.first {
+            if try isLongBatch(first), try beginMerge(of: first, among: batches) {
+                try longMerge.finishMerge()
+                rest.removeFirst()
+                continue
+            }
+            // A compressed row seldom has fewer than eight bytes.
+            var (count, bytes) = (1, first.bytes.count)
+            for batch in rest.dropFirst() {
+                bytes += batch.bytes.count
+                guard bytes <= 8 * pace.rowCount else { break }
+                count += 1
+            }
+            _ = try pace.run { () throws(TablesError) in
+                try applySlice(Array(rest.prefix(count)), among: rest.count == batches.count ? batches : [])
+                return rest.count > count
+            }
+            rest.removeFirst(count)
+        }
+    }
+
+    /// Applies batches in one transaction, apart from one that joins two long columns or tables.
+    private func applySlice(_ batches: [Batch], among all: [Batch]) throws(TablesError) {
+        do throws(TablesError) {
+            try applyAtOnce(batches, among: all, refusesLongJoins: true)
+        } catch {
+            guard error == .interrupted else { throw error }
+            if case let half = batches.count / 2, half > 0 {
+                try applySlice(Array(batches[..<half]), among: all)
+                return try applySlice(Array(batches[half...]), among: [])
+            }
+            if !batches[0].isLegacy, case let changes = try batches[0].changes(), !changes.isRepair {
+                // Validate all rows first, because a stored batch that cannot be decoded would block the file.
+                try changes.forEachRow { _ in }
+                if try beginMerge(of: batches[0], among: all) { return try longMerge.finishMerge() }
+            }
+            try applyAtOnce(batches, among: all)
+        }
+    }
+
+    private func isLongBatch(_ batch: Batch) throws(TablesError) -> Bool {
+        guard batch.bytes.count > file.pace.rowCount, !batch.isLegacy, batch.stamp > transaction.progress[batch.author],
+            case let changes = try batch.changes(), !changes.isRepair
+        else { return false }
+        return try hasManyRows(changes) { $0.isPreexisting || $0.isUpdate }
+    }
+
+    private func beginMerge(of batch: Batch, among others: [Batch]) throws(TablesError) -> Bool {
+        let (context, long) = (try batch.body().context, try longValues.storeParts(of: batch.bytes))
+        return try transactions.withTransaction(peer: context.only(batch.author)) { () throws(TablesError) in
+            guard batch.previous == transaction.progress[batch.author], try merger.missingDependency(of: batch) == nil
+            else {
+                return false
+            }
+            try matcher.matchReusedNames(in: others)
+            try longMerge.begin(
+                merging: try longValues.name(ifWhole: long) ?? .blob(batch.bytes), batch.version.values,
+                context: context)
+            return true
+        }
+    }
+
+    /// Stores a snapshot for ``finishMerge()``, or returns false if it is short or not the first.
+    func beginMerge(of snapshot: Snapshot, _ bytes: Bytes) throws(TablesError) -> Bool {
+        guard file.worksInSlices, !snapshot.isLegacy, try hasManyRows(snapshot.changes, \.isAlive) else { return false }
+        let long = try longValues.storeParts(of: bytes)
+        return try transactions.withTransaction(peer: snapshot.progress) { () throws(TablesError) in
+            let compacted = snapshot.compaction.compacted.stamps
+            guard !transaction.progress.covers(snapshot.progress),
+                compacted.allSatisfy({ transaction.progress[$0.key] == .zero })
+            else { return false }
+            try longMerge.begin(
+                merging: try longValues.name(ifWhole: long) ?? .blob(bytes), [.null, .null], context: snapshot.progress)
+            return true
+        }
+    }
+
+    /// Whether the rows exceed one slice; it validates them, because a stored malformed one would block the file.
+    func hasManyRows(_ changes: Changes, _ isEarly: (Changes.Change) -> Bool) throws(TablesError) -> Bool {
+        var weight = 0
+        try changes.forEachRow { if isEarly($0) { weight += $0.weight } }
+        return weight > file.pace.rowCount
+    }
+
+    /// Merges another database's snapshot, and keeps the changes that the snapshot lacks.
+    func resync(with snapshot: Bytes) throws(TablesError) {
+        let decoded = try Snapshot(snapshot)
+        if try beginMerge(of: decoded, snapshot) { return try longMerge.finishMerge() }
+        let missed = try missedChanges(in: decoded)
+        try transactions.withTransaction(peer: decoded.progress) { () throws(TablesError) in
+            if transaction.progress.covers(decoded.progress) { return }
+            if let missed, try isCurrent(missed) { return try snapshots.merge(missed.snapshot, freed: missed.freed) }
+            let localIDs = try merger.mappings(for: decoded.changes).mapValues { $0.table.id }
+            try snapshots.merge(decoded, freed: try snapshots.freedRows(of: decoded, localIDs: localIDs))
+        }
+    }
+}
+
+/// Reducing a long snapshot to what a returning database has missed, without the write lock.
+///
+/// A snapshot does not say where a transaction ends, so those changes are then merged in one.
+extension Receiver {
+    struct MissedChanges {
+        /// The snapshot without the live rows that the database has in the same state, which later writes only advance.
+        var snapshot: Snapshot
+        let freed: [FreedRow]
+        /// The records of the tables and the batches with which the snapshot was compared.
+        fileprivate let records: [Int64: Bytes]
+        fileprivate let progress: SyncProgress
+    }
+
+    /// Returns `nil` if the whole snapshot should be merged.
+    func missedChanges(in snapshot: Snapshot) throws(TablesError) -> MissedChanges? {
+        guard file.worksInSlices, !snapshot.isLegacy, try hasManyRows(snapshot.changes, { _ in true }) else {
+            return nil
+        }
+        let mappings = try transactions.withTransaction(peer: snapshot.progress) {
+            () throws(TablesError) -> [Int64: TableMapping]? in
+            transaction.progress.covers(snapshot.progress) ? nil : try merger.mappings(for: snapshot.changes)
+        }
+        guard let mappings else { return nil }
+        let records = catalog.storedTables
+        let missed = try runner.withReadTransaction(collects: false) { () throws(TablesError) -> MissedChanges? in
+            guard catalog.storedTables == records else { return nil }
+            var (reduced, rows) = (snapshot, [Changes.Change]())
+            try snapshot.changes.forEachRow { change throws(TablesError) in
+                guard let mapping = mappings[change.table] else { return }
+                var theirs = RowState()
+                theirs.join(mapping.local(change.entries))
+                if try store.row(change.id, of: mapping.table).state != theirs || !theirs.isAlive {
+                    rows.append(change)
+                }
+            }
+            reduced.changes = snapshot.changes.with(rows)
+            let freed = try snapshots.freedRows(of: snapshot, localIDs: mappings.mapValues { $0.table.id })
+            return MissedChanges(snapshot: reduced, freed: freed, records: records, progress: transaction.progress)
+        }
+        return missed ?? nil
+    }
+
+    /// Whether the reduced snapshot is still enough; a restored file needs all rows to confirm its inherited changes.
+    func isCurrent(_ missed: MissedChanges) throws(TablesError) -> Bool {
+        try !restores.hasInheritedRows && transaction.progress.covers(missed.progress)
+            && catalog.tables.allSatisfy { $0.encoded == missed.records[$0.id] }
+    }
+}

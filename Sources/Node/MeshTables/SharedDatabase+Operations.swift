@@ -1,0 +1,85 @@
+public import MeshCore
+
+/// The operations that one part of the database performs.
+extension SharedDatabase {
+    /// Returns the latest events since the last call, such as renumbered or parked rows, as lines for a log.
+    package func takeNotices() -> [String] { file.takeNotices() }
+
+    /// How far a timestamp may be ahead of the clock before one of them counts as wrong.
+    ///
+    /// Clocks that are synchronized differ by less than a second, and a free-running one by a few seconds a day.
+    package static var clockTolerance: Interval { AuthorClock.clockTolerance }
+
+    /// Writes deferred bookkeeping to the file, which takes the write lock.
+    package func flushBookkeeping() throws(TablesError) { try transactions.flushBookkeeping() }
+
+    /// Replaces the journal of an earlier release, which only the process that defers the bookkeeping may do.
+    package func renameFormerJournal() throws(TablesError) { try transactions.renameFormerJournal() }
+
+    /// Applies batches from other databases, each atomically.
+    ///
+    /// Batches may arrive in any order and more than once. A batch is buffered until its dependencies have been
+    /// applied. Values for a table or column that does not exist locally are kept until it does. ``blockedReasons``
+    /// lists what is missing. Applying may create a local batch, for example to renumber a row.
+    public func apply(_ batches: [Batch]) throws(TablesError) { try parts.receiver.apply(batches) }
+
+    /// Merges another database's snapshot, and keeps the changes that the snapshot lacks.
+    public func resync(with snapshot: Bytes) throws(TablesError) { try parts.receiver.resync(with: snapshot) }
+
+    /// Deletes the logged batches that all of the given databases have applied, and what is left of deleted rows.
+    ///
+    /// A database that later turns out to lack one of them must start from a snapshot or from a copy of this file; see
+    /// ``resync(with:)`` and ``copy(to:)``.
+    public func compact(heldBy others: [SyncProgress]) throws(TablesError) {
+        try parts.compactor.compact(heldBy: others)
+    }
+
+    /// Starts sharing tables, including their existing rows, which lose against any write that another database made.
+    ///
+    /// To change the rules of a table that is already shared, first stop sharing it.
+    ///
+    /// A table that has taken the name of a renamed one is shared only if that one is named too, or was unshared. Until
+    /// then, ``blockedReasons`` asks which of the two continues.
+    public func share(_ tables: [SharedTable]) throws(TablesError) { try parts.sharing.share(tables) }
+
+    /// Gives the children of each parked row to the row that has its unique value, and deletes it.
+    ///
+    /// A deleted row is listed as a conflict if it had other values. Two databases may show different ones of two rows,
+    /// and would delete both, so a row is only ever merged into one that was inserted later.
+    ///
+    /// - Returns: The number of deleted rows.
+    package func mergeDuplicates(in names: [String]) throws(TablesError) -> Int {
+        try parts.duplicates.mergeDuplicates(in: names)
+    }
+
+    /// Replaces the winning value with the losing one, or inserts a deleted row again.
+    ///
+    /// A conflict without a value is only dismissed.
+    public func restore(_ conflict: Conflict) throws { try parts.resolver.restore(conflict) }
+
+    /// Discards a losing value, on this replica only.
+    public func dismiss(_ conflict: Conflict) throws(TablesError) { try parts.resolver.dismiss(conflict) }
+
+    /// Gives the shared tables the rows that they have in a backup, in one transaction unless rows are parked.
+    ///
+    /// - Parameter name: The group of the backup, if that is not the file's; the file's if it was never attached.
+    package func revert(to path: String, of name: String? = nil) throws -> Reversion {
+        try parts.reverter.revert(to: path, of: name)
+    }
+
+    /// Hashes of the names that tables and columns had, and that no shared one has or had.
+    package var unusedNames: Set<UInt64> { parts.compactor.unusedNames }
+
+    /// Frees the values of dropped and unshared tables and of dropped columns, a week after all peers have followed.
+    ///
+    /// - Parameter peers: The ``unusedNames`` of each peer.
+    package func freeValues(unusedBy peers: [Set<UInt64>]) throws(TablesError) {
+        try parts.compactor.freeValues(unusedBy: peers)
+    }
+
+    /// Whether bookkeeping waits for ``flushBookkeeping()``, as of the last transaction.
+    package var hasDeferredBookkeeping: Bool { file.hasDeferredBookkeeping }
+
+    /// The descriptions of the tables in which one column has taken the name of another, or that share a name.
+    package var reusedNames: Bytes { parts.matcher.reusedNames }
+}

@@ -1,0 +1,63 @@
+import MeshCore
+
+/// The databases with which a file syncs.
+package struct DatabaseGroup: Equatable, Sendable {
+    package let name: String
+    /// The name that the file had when it was last told its group, without folder and extension.
+    package let fileName: String
+
+    package init(name: String, fileName: String) { (self.name, self.fileName) = (name, fileName) }
+}
+
+extension SharedDatabase {
+    /// The group that the file remembers; `nil` if it was never attached, or only by an earlier release.
+    package var group: DatabaseGroup? {
+        get throws(TablesError) {
+            try transactions.withCurrentState { () throws(TablesError) in
+                guard let name = try connection.setting("group").string else { return nil }
+                return DatabaseGroup(name: name, fileName: try connection.setting("file name").string ?? "")
+            }
+        }
+    }
+
+    package func join(_ group: DatabaseGroup) throws(TablesError) {
+        guard try self.group != group else { return }
+        try transactions.withTransaction { () throws(TablesError) in
+            try connection.set("group", to: SQLValue(group.name))
+            try connection.set("file name", to: SQLValue(group.fileName))
+        }
+    }
+
+    /// The names of the tables that are shared and exist.
+    public var sharedTables: [String] {
+        get throws(TablesError) {
+            try transactions.withCurrentState {
+                catalog.tables.filter { $0.isShared && $0.description.presence == .present }.map { $0.name }
+            }
+        }
+    }
+
+    /// Whether no table has a name any more, because the shared table that had it was renamed or dropped.
+    package func wasShared(_ name: String) throws(TablesError) -> Bool {
+        try transactions.withCurrentState { () throws(TablesError) in
+            guard try TableDefinition(name, connection) == nil else { return false }
+            return catalog.tables.contains {
+                ($0.isShared || $0.description.presence == .retired) && $0.description.names.overlaps(Names(name))
+            }
+        }
+    }
+
+    /// Stops sharing a table, and keeps its rows.
+    ///
+    /// The database goes on storing what others write to the table. If it is shared again, it catches up, and what was
+    /// written to it in the meantime is sent. For a table that only others share, this ends the report that changes
+    /// wait for it.
+    public func unshare(_ table: String) throws(TablesError) {
+        try transactions.withTransaction { () throws(TablesError) in
+            let awaited = catalog.tables.first { $0.description.presence == .awaited && $0.name.folded == table.folded }
+            guard let found = catalog.sharedTable(named: table) ?? awaited else { throw .noTable(table) }
+            (found.isShared, found.isRebuilding, found.description.presence) = (false, false, .dropped)
+            try parts.capture.collectLocalChanges(after: try parts.follower.followMigrations())
+        }
+    }
+}

@@ -1,0 +1,42 @@
+import MeshCore
+
+/// The only way to add entries to a stored row, so that the next batch, the ids and the conflicts agree with it.
+///
+/// The caller then saves the row, or marks it as changed if its table has to follow.
+final class RowEditor: DatabasePart {
+    let file: DatabaseFile
+    private let clock: AuthorClock
+    private let batchLog: BatchLog
+    private let idIndex: IDIndex
+    private let store: RowStore
+    private let conflictLog: ConflictLog
+
+    init(_ parts: DatabaseParts) {
+        (file, clock, batchLog, idIndex, store) = (parts.file, parts.clock, parts.batchLog, parts.idIndex, parts.store)
+        conflictLog = parts.conflictLog
+    }
+
+    /// Deletes a row that the application has not deleted, and lists its values.
+    func deleteAndList(_ row: Row) throws(TablesError) {
+        try conflictLog.recordLoss(of: row)
+        try write(row.state.deletion(), to: row)
+        store.markChanged(row)
+    }
+
+    /// Joins entries into a row and adds them to the next batch; the caller saves the row.
+    func write(_ entries: [Entry], to row: Row, predecessor: EncodedKey? = nil) throws(TablesError) {
+        _ = clock.version()
+        batchLog.addToDraft(entries, of: row, predecessor: predecessor)
+        try join(entries, into: row)
+    }
+
+    /// Joins entries into a row, and records what loses.
+    func join(_ entries: [Entry], into row: Row) throws(TablesError) {
+        let before = row.state
+        row.state.join(entries)
+        if entries.contains(where: { $0.kind == .number }) { try idIndex.recordNumber(of: row) }
+        // The entries of one insertion cannot conflict with each other.
+        if before.entries.isEmpty, entries.isOneInsertion { return }
+        try conflictLog.recordConflicts(of: row, before: before, joined: entries)
+    }
+}

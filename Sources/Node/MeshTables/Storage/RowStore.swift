@@ -1,0 +1,370 @@
+import MeshCore
+
+/// Loads and saves the rows of `mesh_rows`, and computes their values.
+///
+/// A *changed* row has state that its table may not show yet. It stays in memory, and every lookup returns that one
+/// object, until the ``Projector`` takes and saves it; none is left at a commit. Other rows come from the journal, or
+/// else from the file.
+final class RowStore: DatabasePart {
+    let file: DatabaseFile
+    private let batchLog: BatchLog
+    private let catalog: Catalog
+    let idIndex: IDIndex
+    private(set) var changedRows: [Row] = []
+    private var changedByReference: [Row.Reference: Row] = [:]
+    /// By table ID: how many rows were added since the row count was stored, and how many were just counted.
+    private var countChanges: [Int64: Int64] = [:]
+    private var measuredCounts: [Int64: Int64] = [:]
+
+    init(_ parts: DatabaseParts) {
+        (file, batchLog, catalog, idIndex) = (parts.file, parts.batchLog, parts.catalog, parts.idIndex)
+    }
+
+    func resetForTransaction() { (changedRows, changedByReference, countChanges, measuredCounts) = ([], [:], [:], [:]) }
+
+    func changedRow(_ id: EncodedKey, of table: Table) -> Row? {
+        changedRows.isEmpty ? nil : changedByReference[Row.Reference(table: table.id, id: id)]
+    }
+
+    func markChanged(_ row: Row) {
+        if changedByReference.updateValue(row, forKey: row.reference) == nil { changedRows.append(row) }
+    }
+
+    /// Returns the changed rows that meet a condition, which no longer count as changed.
+    func takeChangedRows(where condition: (Row) -> Bool) -> [Row] {
+        let taken = changedRows.filter(condition)
+        if taken.count == changedRows.count {
+            (changedRows, changedByReference) = ([], [:])
+        } else if !taken.isEmpty {
+            changedRows.removeAll(where: condition)
+            for row in taken { changedByReference[row.reference] = nil }
+        }
+        invariant(changedRows.count == changedByReference.count, "each changed row is listed once")
+        return taken
+    }
+
+    func setMeasuredRowCount(_ count: Int64, of table: Table) { measuredCounts[table.id] = count }
+
+    private static let selectByID: String = "SELECT k, alias, state FROM mesh_rows WHERE t = ?1 AND k = ?2"
+    private static let selectByKey: String =
+        "\(selectByID) UNION ALL SELECT k, alias, state FROM mesh_rows WHERE t = ?1 AND alias = ?2"
+
+    private func rows(
+        _ query: String, _ key: EncodedKey, of table: Table, in connection: Connection
+    ) throws(TablesError) -> [Row] {
+        var rows: [Row] = []
+        try connection.rows(query, [table.sqlID, key.value]) { found throws(TablesError) in
+            rows.append(try load(found, of: table))
+        }
+        return rows
+    }
+
+    /// Decodes the columns `k`, `alias` and `state` of `mesh_rows`.
+    func load(_ stored: Statement, of table: Table) throws(TablesError) -> Row {
+        let row = try Row(table, stored: stored)
+        try file.countRow()
+        try applyFills(to: row)
+        return row
+    }
+
+    /// Returns the rows for one slice, in the order of their identities; none after the last.
+    func rows(of table: Table, after last: EncodedKey?, limit: Int, in source: Connection) throws(TablesError) -> [Row]
+    {
+        let query = "SELECT k, alias, state, length(state) FROM mesh_rows WHERE t = ? AND k > ? ORDER BY k LIMIT ?"
+        var (rows, weight): ([Row], Int) = ([], 0)
+        try source.rows(query, [table.sqlID, last?.value ?? .real(-.infinity), SQLValue(limit)]) {
+            found throws(TablesError) in
+            guard weight < limit else { return }
+            rows.append(try load(found, of: table))
+            weight += Pace.weight(ofRowWith: Int(found.integer(3)))
+        }
+        return rows
+    }
+
+    /// Returns the rows with some identities, in the order of those.
+    func rows(_ ids: Set<EncodedKey>, of table: Table) throws(TablesError) -> [Row] {
+        try file.expectRows(ids.count)
+        return try ids.sorted { $0.value.precedes($1.value) }.map { id throws(TablesError) in try row(id, of: table) }
+    }
+
+    /// Returns the version of a row that takes precedence over the file's, if any.
+    private func newerRow(_ id: EncodedKey, of table: Table) throws(TablesError) -> Row? {
+        if let row = changedRow(id, of: table) { return row }
+        guard let overlay = file.overlay else { return nil }
+        return try rows(Self.selectByID, id, of: table, in: overlay).first
+    }
+
+    func hasStoredRows(_ table: Table) throws(TablesError) -> Bool {
+        for case let source? in [connection, file.overlay]
+        where try source.hasRows("SELECT 1 FROM mesh_rows WHERE t = ? LIMIT 1", [table.sqlID]) {
+            return true
+        }
+        return false
+    }
+
+    /// Returns the row with an identity, which is empty if it is unknown.
+    func row(_ id: EncodedKey, of table: Table) throws(TablesError) -> Row {
+        if let row = try newerRow(id, of: table) { return row }
+        return try rows(Self.selectByID, id, of: table, in: connection).first ?? Row(table, id)
+    }
+
+    /// Returns the row that the table last held under a key, and any other row whose identity is that key.
+    func storedRows(at key: [SQLValue], of table: Table) throws(TablesError) -> (shown: Row?, other: Row?) {
+        let id = EncodedKey(key)
+        var candidates = try rows(Self.selectByKey, id, of: table, in: connection)
+        if let overlay = file.overlay { candidates += try rows(Self.selectByKey, id, of: table, in: overlay) }
+        var found: (shown: Row?, other: Row?)
+        for candidate in candidates {
+            let row = try newerRow(candidate.id, of: table) ?? candidate
+            if row.shownKey == key { found.shown = row } else if row.id == id { found.other = row }
+        }
+        return found
+    }
+
+    func shownRow(_ key: [SQLValue], of table: Table) throws(TablesError) -> Row? {
+        try storedRows(at: key, of: table).shown
+    }
+
+    /// Whether a table with automatic ids has stored any row with an origin.
+    func hasOrigins(_ table: Table) throws(TablesError) -> Bool {
+        for case let source? in [connection, file.overlay]
+        where try source.hasRows("SELECT 1 FROM mesh_rows WHERE t = ? AND k > x'' LIMIT 1", [table.sqlID]) {
+            return true
+        }
+        return false
+    }
+
+    /// Returns the rows with an origin for which SQLite chose an id.
+    func rows(firstNumbered id: SQLValue, of table: Table) throws(TablesError) -> [Row] {
+        var writer = WireWriter()
+        id.encode(into: &writer)
+        let start = writer.take()
+        let bounds = [start, start + repeatElement(0xff, count: 11)].map { SQLValue.blob(Bytes($0)) }
+        var rows: [Row] = []
+        for case let source? in [connection, file.overlay] {
+            for found in try source.all(
+                "SELECT k FROM mesh_rows WHERE t = ? AND k > ? AND k < ?", [table.sqlID] + bounds)
+            {
+                rows.append(try row(EncodedKey(found[0]), of: table))
+            }
+        }
+        return rows
+    }
+
+    /// Visits the stored rows of a table; the closure must not save any.
+    func forEachRow(of table: Table, _ body: (Row) throws(TablesError) -> Void) throws(TablesError) {
+        let query = "SELECT k, alias, state FROM mesh_rows WHERE t = ?"
+        var overlaid: Set<EncodedKey> = []
+        for source in [file.overlay, connection] {
+            try source?.rows(query, [table.sqlID]) { found throws(TablesError) in
+                let id = EncodedKey(found[0])
+                if source !== connection { overlaid.insert(id) } else if overlaid.contains(id) { return }
+                if let row = changedRow(id, of: table) { return try body(row) }
+                try body(try load(found, of: table))
+            }
+        }
+    }
+
+    func save(_ row: Row) throws(TablesError) {
+        let isShown = row.shownKey != nil
+        if isShown != row.wasShown { countChanges[row.table.id, default: 0] += isShown ? 1 : -1 }
+        row.wasShown = isShown
+        try file.countRow()
+        if let layout = row.table.layout { layout.holders?.add(row, layout) }
+        if transaction.usesScans { transaction.scans[row.table.id]?.unsettled.insert(row.id) }
+        try listIfWaiting(row)
+        let deleted = isShown || row.state.isAlive ? .null : SQLValue(unsigned: transaction.latest.rawValue)
+        try file.bookkeeping.run(Bookkeeping.saveRow, [row.table.sqlID, row.id.value, row.alias, deleted, row.encoded])
+    }
+
+    // MARK: - Values
+
+    func view(of table: Table, _ layout: TableLayout) -> TableView {
+        TableView(store: self, table: table, layout: layout)
+    }
+
+    /// Returns the value that a cell should have in its table, or `nil` if nobody has written it.
+    func value(of column: Int, rule: MergeRule, in state: RowState) throws(TablesError) -> SQLValue? {
+        let entries = state[column]
+        guard var winner = entries.first else { return .none }
+        if entries.count == 1, winner.kind == .value, winner.isLive { return try value(of: winner, in: state) }
+        let isCounter = state.has(.count, column)
+        guard let found = state.winner(.value, column) else { return isCounter ? .integer(state.sum(column)) : .none }
+        winner = found
+        if state.has(.element, column), let written = try connection.elements(of: winner.value) {
+            let merged = Set(entries.filter { $0.kind == .element && $0.isLive }.map { $0.value.bytes }).sorted()
+            // The application's spelling and order stay, unless concurrent changes were merged.
+            guard merged != written else { return winner.value }
+            return .text(Bytes(Array("[".utf8) + merged.map { $0.storage }.joined(separator: ",".utf8) + "]".utf8))
+        }
+        if case .custom(let expression) = rule, winner.rank == .write, !isCounter {
+            let values = entries.filter { $0.kind == .value && $0.isLive && $0.rank == .write }
+                .sorted { $0.version < $1.version }.map { $0.value }
+            return values.dropFirst().reduce(values[0]) { connection.merge($0, $1, by: expression) ?? $1 }
+        }
+        return try value(of: winner, in: state)
+    }
+
+    /// Returns the value that a cell has if an entry wins.
+    func value(of entry: Entry, in state: RowState) throws(TablesError) -> SQLValue {
+        if let number = try idIndex.number(of: entry.tag) { return entry.value.referring(to: number) }
+        guard case .integer(let base) = entry.value else { return entry.value }
+        return .integer(base &+ state.sum(entry.column))
+    }
+
+    /// Returns the values of all columns of a row by ID.
+    func values(of state: RowState, _ table: Table) throws(TablesError) -> [SQLValue?] {
+        var values: [SQLValue?] = []
+        for id in table.columns.indices { values.append(try value(of: id, rule: table.columns[id].rule, in: state)) }
+        return values
+    }
+
+    /// Returns the row that a table with automatic ids last held under an id.
+    func shownRow(withID id: SQLValue, of table: Table) throws(TablesError) -> Row? {
+        try shownRow(table.key(forID: id), of: table)
+    }
+
+    /// Whether a table has more stored rows than one slice visits.
+    func isLong(_ table: Table) throws(TablesError) -> Bool {
+        // A database without a file blocks no other process, so none of its tables counts as long.
+        file.sidecar.database.isEmpty ? false : try hasMoreRows(table, than: file.pace.rowCount)
+    }
+
+    func hasMoreRows(_ table: Table, than count: Int) throws(TablesError) -> Bool {
+        let query = "SELECT 1 FROM mesh_rows WHERE t = ? LIMIT 1 OFFSET ?"
+        return try connection.hasRows(query, [table.sqlID, SQLValue(count)])
+    }
+
+    /// Like ``expectRows(_:)``, before all rows of a table are read, stored, and compared with what it shows.
+    func expectAllRows(of table: Table) throws(TablesError) {
+        guard transaction.rowLimit != nil || transaction.refusesLongJoins,
+            try hasMoreRows(table, than: file.pace.rowLimit / 3)
+        else { return }
+        throw transaction.refusesLongJoins ? .interrupted : file.interruption(for: .rehearse)
+    }
+
+    /// Returns all rows of a table, after saving those that the transaction has changed.
+    func allRows(of table: Table) throws(TablesError) -> [Row] {
+        try expectAllRows(of: table)
+        // The caller may move their entries to where the fills would not find them.
+        try sendFillsAtOnce(of: table)
+        for row in takeChangedRows(where: { $0.table === table }) { try save(row) }
+        var rows: [Row] = []
+        try forEachRow(of: table) { rows.append($0) }
+        return rows
+    }
+
+    /// Returns some of the rows that a table last held, which are enough to see what most rows have in common.
+    func sampleRows(of table: Table) throws(TablesError) -> [Row] {
+        var rows: [Row] = []
+        let query = "SELECT k, alias, state FROM mesh_rows WHERE t = ? AND deleted IS NULL LIMIT 200"
+        try connection.rows(query, [table.sqlID]) { found throws(TablesError) in
+            rows.append(try load(found, of: table))
+        }
+        return rows.filter { $0.shownKey != nil }
+    }
+}
+
+/// Storing and sending the fills that tables keep.
+extension RowStore {
+    func add(_ fill: ColumnFill, to table: Table) {
+        table.fills.append(fill)
+        table.lastFilledRow = nil
+        // The next batch then covers the version of the fill, even if it has no rows.
+        batchLog.announce(table)
+    }
+
+    func applyFills(to row: Row) throws(TablesError) {
+        for fill in row.table.fills where row.shownKey != nil && row[shown: fill.entry.column] == .none {
+            if let entry = try fill.entry(for: row, in: self) { row.state.join([entry]) }
+            row[shown: fill.entry.column] = .some(fill.shown)
+        }
+    }
+
+    /// Stores the fills in the next rows of a table, and adds their entries to the next batch.
+    func sendFills(of table: Table, limit: Int) throws(TablesError) {
+        let rows = try rows(of: table, after: table.lastFilledRow, limit: limit, in: connection)
+        let versions = table.fills.map { $0.entry.version }
+        for stored in rows {
+            let row = changedRow(stored.id, of: table) ?? stored
+            try applyFills(to: row)
+            // A row that was saved since the migration has its entries already.
+            let entries = row.state.entries.filter {
+                $0.kind == .value && $0.rank < .write && versions.contains($0.version)
+            }
+            if !entries.isEmpty { batchLog.addToDraft(entries, of: row) }
+            if row.shownKey != nil { try save(row) }
+        }
+        table.lastFilledRow = rows.last?.id
+        if rows.isEmpty { table.fills = [] }
+    }
+
+    /// Sends the fills of a table within this transaction.
+    func sendFillsAtOnce(of table: Table) throws(TablesError) {
+        while !table.fills.isEmpty { try sendFills(of: table, limit: file.pace.rowCount) }
+    }
+}
+
+/// Listing the rows with a value for a column that only peers have, so that adding it here need not read all rows.
+extension RowStore {
+    private func waitingPrefix(of table: Table) -> String { "waiting \(table.id) " }
+
+    /// Starts to list the rows that have a value for a column which a peer has added.
+    func listWaitingRows(for column: Int, of table: Table) throws(TablesError) {
+        if table.wasCaptured { try connection.set(waitingPrefix(of: table) + "column \(column)", to: 1) }
+    }
+
+    func listIfWaiting(_ row: Row) throws(TablesError) {
+        let table = row.table
+        guard table.wasCaptured else { return }
+        for entry in row.state.entries
+        where entry.column != Entry.wholeRow && table.columns[entry.column].presence == .awaited {
+            guard entry.value != .null || entry.rank > .declaredDefault else { continue }
+            let list = waitingPrefix(of: table) + "column \(entry.column)"
+            guard try file.setting(list) == 1 else { continue }
+            if entry.rank < .backfill, entry.value != .null, entry.provenance.seen > .zero, try isLong(table) {
+                // A migration has given this value to most rows, so a list would save nothing.
+                try file.set(list, to: 0)
+            } else {
+                try file.set(waitingPrefix(of: table) + "row \([row.id.value].digest)", to: row.id.value)
+            }
+        }
+    }
+
+    /// Returns the rows that may have a value for a column, or `nil` if any may.
+    func waitingRows(for column: Int, of table: Table) throws(TablesError) -> [EncodedKey]? {
+        guard try connection.setting(waitingPrefix(of: table) + "column \(column)") == 1 else { return nil }
+        try file.expectSettings(startingWith: waitingPrefix(of: table))
+        return try connection.settings(startingWith: waitingPrefix(of: table) + "row ").map { EncodedKey($0[1]) }
+    }
+
+    func forgetWaitingRows(of table: Table) throws(TablesError) {
+        guard !table.columns.contains(where: { $0.presence == .awaited }) else { return }
+        try file.expectSettings(startingWith: waitingPrefix(of: table))
+        try connection.removeSettings(startingWith: waitingPrefix(of: table))
+    }
+}
+
+/// Counting the rows of the tables in which `OR REPLACE` can delete one without firing a trigger.
+extension RowStore {
+    func rowCount(of table: Table) throws(TablesError) -> Int64 {
+        // An index may need a collation that this connection lacks.
+        try connection.integer(
+            "SELECT count(*) FROM main.\(quoted(table.name))\(table.obstacle == nil ? "" : " NOT INDEXED")")
+    }
+
+    func expectedRowCount(of table: Table) throws(TablesError) -> Int64 {
+        (try file.setting("rows \(table.id)").integer ?? 0) + countChanges[table.id, default: 0]
+    }
+
+    /// Stores how many rows the tables have in which `OR REPLACE` can delete rows unnoticed.
+    func saveRowCounts() throws(TablesError) {
+        for table in catalog.tables where table.layout?.needsCount == true {
+            let measured = measuredCounts[table.id]
+            guard measured != nil || countChanges[table.id] != nil else { continue }
+            let expected = try expectedRowCount(of: table)
+            try file.set("rows \(table.id)", to: .integer(measured ?? expected))
+        }
+        (measuredCounts, countChanges) = ([:], [:])
+    }
+}

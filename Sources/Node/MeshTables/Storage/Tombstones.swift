@@ -1,0 +1,157 @@
+import MeshCore
+
+/// Frees the bookkeeping of deleted rows, without letting a backup or an old copy bring them back.
+///
+/// A row is freed only after its deletion has left the log. What remains is one timestamp for each author, and a hash
+/// in `mesh_deleted` for each row from before the sharing.
+final class Tombstones: DatabasePart {
+    let file: DatabaseFile
+    private let clock: AuthorClock
+    private let batchLog: BatchLog
+    private let catalog: Catalog
+    private let idIndex: IDIndex
+    private let store: RowStore
+    private let editor: RowEditor
+    /// A cache for one transaction.
+    private var knownToHaveHashes: Bool?
+
+    init(_ parts: DatabaseParts) {
+        (file, clock, batchLog, catalog) = (parts.file, parts.clock, parts.batchLog, parts.catalog)
+        (idIndex, store, editor) = (parts.idIndex, parts.store, parts.editor)
+    }
+
+    func resetForTransaction() { knownToHaveHashes = nil }
+
+    /// The days for which the hash of a deleted row from before the sharing, or of a late child, is kept.
+    private static let retentionDays: Int64 = 90
+
+    /// For each author, the latest write that belonged to a freed row.
+    var freed: SyncProgress {
+        get throws(TablesError) {
+            try connection.setting("freed").decoding { reader throws(WireError) in try SyncProgress(from: &reader) }
+                ?? SyncProgress()
+        }
+    }
+
+    func addFreed(_ more: SyncProgress) throws(TablesError) {
+        try connection.set("freed", to: .encoding(try freed.union(with: more).encode))
+    }
+
+    /// Whether a database that does not have a row must have deleted and freed it.
+    static func wasFreed(_ entries: some Sequence<Entry>, freed: SyncProgress, progress: SyncProgress) -> Bool {
+        entries.contains { entry in
+            guard entry.kind == .insertion, entry.version.author != .legacyWriter else { return false }
+            // A row of format 1 has its real insertion in an entry that is not live.
+            return entry.isLive
+                ? freed.includes(entry.version) : freed[.legacyWriter] > .zero && progress.includes(entry.version)
+        }
+    }
+
+    /// Deletes a row again that a restored file has sent as an old one, which databases that have freed less accept.
+    func repeatDeletion(of row: Row, _ entries: [Entry], freed: SyncProgress) throws(TablesError) {
+        var state = RowState()
+        state.join(entries)
+        try editor.write(state.deletion { freed.includes($0.version) }, to: row)
+        store.markChanged(row)
+    }
+
+    /// An SQL condition for the rows whose deletion is no longer in the log, so that all peers have it.
+    static let isFreeable: String =
+        "deleted IS NOT NULL AND deleted < (SELECT coalesce(min(stamp), 9223372036854775807) FROM mesh_log)"
+
+    /// Frees as many rows as one slice can, the oldest first.
+    func freeDeletedRows() throws(TablesError) {
+        invariant(!transaction.isDeferred, "rows are freed under the write lock")
+        let oldest = "SELECT rowid FROM mesh_rows WHERE \(Self.isFreeable) ORDER BY deleted, rowid"
+        let isNext = "rowid IN (\(oldest) LIMIT \(file.pace.rowCount))"
+        let today = clock.today
+        var (writes, renumbered): (SyncProgress, [Row]) = (SyncProgress(), [])
+        try connection.rows("SELECT k, alias, state, t FROM mesh_rows WHERE \(isNext)") {
+            found throws(TablesError) in
+            guard let table = catalog.table(found.integer(3)) else { return }
+            let row = try store.load(found, of: table)
+            guard !row.isSequenceMark else { return }
+            if row.state.has(.number, Entry.wholeRow) { return renumbered.append(row) }
+            if table.layout?.usesSequence == true, let id = try idIndex.key(of: row)[0].integer {
+                try idIndex.reserveFreedID(id, of: table)
+            }
+            let deletions = row.state[Entry.wholeRow].filter { $0.kind == .deletion }
+            for entry in deletions {
+                writes[entry.version.author] = max(writes[entry.version.author], entry.version.stamp)
+            }
+            guard deletions.contains(where: { $0.tag == 1 }) else { return }
+            try connection.run("INSERT OR REPLACE INTO mesh_deleted VALUES (?, ?)", [hash(of: row), .integer(today)])
+        }
+        try connection.run("DELETE FROM mesh_rows WHERE \(isNext)")
+        // A renumbered row keeps its record without values, because a reference to its first id may still arrive.
+        for row in renumbered {
+            (row.shown, row.deletedCounters) = ([], nil)
+            try connection.run(Bookkeeping.saveRow, [row.table.sqlID, row.id.value, .null, .null, row.encoded])
+        }
+        guard !writes.stamps.isEmpty else { return }
+        try addFreed(writes)
+        try connection.run("DELETE FROM mesh_deleted WHERE day < ?", [.integer(today - Self.retentionDays)])
+        try forgetLateChildren(before: today - Self.retentionDays)
+    }
+
+    private func hash(of row: Row) -> SQLValue {
+        SQLValue(unsigned: CompactionState.hash(of: row.id, inTable: row.table.id))
+    }
+
+    var compactionState: CompactionState {
+        get throws(TablesError) {
+            let hashes = try connection.all("SELECT hash FROM mesh_deleted").map { $0[0].unsigned }
+            return CompactionState(
+                compacted: try batchLog.compactedBatches(), freed: try freed, deletedHashes: Set(hashes),
+                lateChildren: try lateChildren)
+        }
+    }
+
+    /// Whether any row from before the sharing was deleted and freed.
+    var hasDeletedHashes: Bool {
+        get throws(TablesError) {
+            if knownToHaveHashes == nil {
+                knownToHaveHashes = try connection.hasRows("SELECT 1 FROM mesh_deleted LIMIT 1")
+            }
+            return knownToHaveHashes == true
+        }
+    }
+
+    /// Whether a row from before the sharing with this identity was deleted and freed.
+    func wasDeletedBefore(_ row: Row) throws(TablesError) -> Bool {
+        guard try hasDeletedHashes else { return false }
+        return try connection.hasRows("SELECT 1 FROM mesh_deleted WHERE hash = ?", [hash(of: row)])
+    }
+
+    /// Deletes a row from before the sharing again, if an earlier copy of it was deleted and freed.
+    func deleteIfDeletedBefore(_ row: Row) throws(TablesError) {
+        guard try hasDeletedHashes, let insertion = row.state.insertion, insertion.rank < .write,
+            try wasDeletedBefore(row)
+        else { return }
+        try editor.deleteAndList(row)
+    }
+}
+
+/// The references that arrived after the deletion of their parent; see ``OrphanTracker/noteLateChildren(among:)``.
+extension Tombstones {
+    private static let lateChildPrefix: String = "late child "
+
+    /// The hashes of the writes by which late children refer to their parents.
+    var lateChildren: Set<UInt64> {
+        get throws(TablesError) {
+            let names = try connection.strings("SELECT name FROM mesh_state WHERE name GLOB '\(Self.lateChildPrefix)*'")
+            return Set(names.compactMap { UInt64($0.dropFirst(Self.lateChildPrefix.count)) })
+        }
+    }
+
+    func addLateChild(_ hash: UInt64) throws(TablesError) {
+        try connection.run(
+            "INSERT OR IGNORE INTO mesh_state VALUES (?, ?)",
+            [SQLValue("\(Self.lateChildPrefix)\(hash)"), .integer(clock.today)])
+    }
+
+    func forgetLateChildren(before day: Int64) throws(TablesError) {
+        try connection.run(
+            "DELETE FROM mesh_state WHERE name GLOB '\(Self.lateChildPrefix)*' AND value < ?", [.integer(day)])
+    }
+}

@@ -1,0 +1,279 @@
+import CSQLite
+import MeshCore
+
+extension TablesError {
+    /// Ends an attempt at a transaction whose work is too long for the write lock; no caller of the module sees it.
+    static let interrupted: TablesError = .sqlite(code: SQLITE_INTERRUPT, "too long for the write lock", statement: "")
+}
+
+/// Runs one transaction, which begins by catching up with what applications did to the file.
+///
+/// The order is fixed: redo log, bookkeeping, journal, author ID, migrations, local changes, waiting batches, the
+/// caller's work, projection. An attempt that meets long work is rolled back, and repeated after a ``Detour``.
+final class TransactionRunner: DatabasePart {
+    let file: DatabaseFile
+    let longValues: LongValueStore
+    let clock: AuthorClock
+    private let batchLog: BatchLog
+    let catalog: Catalog
+    private let idIndex: IDIndex
+    private let store: RowStore
+    private let restores: InheritedChanges
+    let installer: TriggerInstaller
+    private let scanner: TableScanner
+    private let capture: Capture
+    private let unshownRows: UnshownRows
+    private let projector: Projector
+    private let tableRecognizer: TableRecognizer
+    private let follower: MigrationFollower
+    private let merger: Merger
+    let setup: BookkeepingSetup
+
+    init(_ parts: DatabaseParts) {
+        idIndex = parts.idIndex
+        (file, longValues, clock, batchLog) = (parts.file, parts.longValues, parts.clock, parts.batchLog)
+        (catalog, store, restores, installer) = (parts.catalog, parts.store, parts.restores, parts.installer)
+        (scanner, capture, unshownRows, projector) = (parts.scanner, parts.capture, parts.unshownRows, parts.projector)
+        (tableRecognizer, follower, merger, setup) = (parts.tableRecognizer, parts.follower, parts.merger, parts.setup)
+    }
+
+    /// Runs a closure without the write lock, or returns `nil` if the file has to be written first.
+    func withReadTransaction<Result>(
+        peer: SyncProgress = SyncProgress(), collects: Bool = true, _ body: () throws(TablesError) -> Result
+    ) throws(TablesError) -> Result? {
+        try file.begin("BEGIN", Transaction())
+        defer { file.end() }
+        transaction.isDeferred = true
+        guard try connection.committedRedoLog == .null, try loadSchema(), try file.journal?.matches(connection) != false
+        else { return nil }
+        try unshownRows.loadUnshownTables()
+        try batchLog.loadProgress()
+        guard try clock.isOriginal(peer: peer), !clock.isAheadOfClock else { return nil }
+        guard collects else { return try body() }
+        let isMerging = try file.hasUnfinishedMerge
+        guard !hasRowsToShow, !catalog.hasUnsentFills, isMerging ? try capture.hasPostponedFirstShare : true else {
+            return nil
+        }
+        if try file.hasNotes() {
+            guard file.defersBookkeeping, let journal = file.journal else { return nil }
+            try journal.start(author: clock.author, after: transaction.progress[clock.author])
+            try capture.collectLocalChanges()
+            if !transaction.needsLock, try capture.hasDeferredFirstShare { try unshownRows.postponeProjection() }
+            guard !transaction.needsLock, store.changedRows.isEmpty, !hasRowsToShow else { return nil }
+            try finish()
+        }
+        // A first share starts again if the journal is lost, so no peer may have it before the file does.
+        return try capture.hasDeferredFirstShare || isMerging || catalog.hasUnshownRows ? nil : body()
+    }
+
+    /// Collects local changes without the write lock, and returns whether there were any that allow it.
+    func collectIntoJournal(peer: SyncProgress) throws(TablesError) -> Bool {
+        let before = try file.journal?.connection.setting("note")
+        try withReadTransaction(peer: peer) {}
+        return try file.journal?.connection.setting("note") != before
+    }
+
+    /// Loads the records of the tables, or returns false if a migration has to be followed first.
+    private func loadSchema() throws(TablesError) -> Bool {
+        guard try catalog.loadTables() else { return false }
+        for table in catalog.tables where try tableRecognizer.isCopiedToRival(table) { return false }
+        return true
+    }
+
+    private var hasRowsToShow: Bool { catalog.tables.contains { $0.isBehind && $0.writableLayout != nil } }
+
+    /// Does all that a write transaction does between its `BEGIN` and `COMMIT`.
+    func perform<Result>(peer: SyncProgress, isRepeatable: Bool, _ body: () throws(TablesError) -> Result)
+        throws(TablesError) -> Result
+    {
+        try catchUp(peer: peer, keepsScans: isRepeatable)
+        transaction.hasCaughtUp = true
+        if isRepeatable, file.worksInSlices, file.takesDetours {
+            transaction.rowLimit = transaction.rowCount + file.pace.rowLimit
+        }
+        let result = try body()
+        try restores.reviewInheritedRows()
+        try projector.project()
+        try batchLog.publish()
+        invariant(store.changedRows.isEmpty, "a transaction saves all the rows that it has changed")
+        invariant(!idIndex.hasPendingIDs || transaction.needsLock, "references follow a new id in its transaction")
+        try store.saveRowCounts()
+        try catalog.saveTables()
+        try setup.saveFormat()
+        return result
+    }
+
+    private func catchUp(peer: SyncProgress, keepsScans: Bool) throws(TablesError) {
+        // The journal is only created under the write lock, so no other writer overlooks it.
+        if !transaction.isRehearsal { try file.lockJournal(creates: file.defersBookkeeping) }
+        let hasRedoLog = try connection.committedRedoLog != .null
+        if hasRedoLog, try file.hasPartsToReplay { throw file.interruption(for: .replayRedoLog) }
+        if file.takesDetours, try file.hasLongJournal { throw file.interruption(for: .moveJournal) }
+        let isLoaded = try loadSchema()
+        if !isLoaded || keepsScans, !transaction.isRehearsal { try scanner.allowScans() }
+        let hasLostNotes = isLoaded ? false : try setup.prepareBookkeeping()
+        try connection.run("DELETE FROM mesh_state WHERE name IN ('\(RedoLog.setting)', '\(Rehearsal.setting)')")
+        if hasRedoLog { transaction.touchedTables.formUnion(catalog.tables.map { $0.id }) }
+        try file.takeJournal(hasLostNotes: hasLostNotes)
+        try unshownRows.loadUnshownTables()
+        try batchLog.loadProgress()
+        let isOriginal = try clock.isOriginal(peer: peer)
+        if !isOriginal { try clock.renewAuthor() }
+        if clock.isAheadOfClock { try clock.followClock() }
+        // Without a journal, every large transaction would otherwise cost a copy of the file.
+        if file.takesDetours, file.worksInSlices || !isLoaded || !isOriginal {
+            transaction.rowLimit = transaction.rowCount + file.pace.rowLimit
+            try file.expectRows(
+                Int(try connection.integer("SELECT max(n) - (SELECT min(n) FROM mesh_notes) FROM mesh_notes")))
+        }
+        let migrations = isLoaded ? [:] : try follower.followMigrations()
+        try capture.collectLocalChanges(after: migrations)
+        try restores.deferInheritance()
+        transaction.earlierProgress = transaction.progress
+        if !transaction.isRehearsal {
+            let (limit, unshownCount) = (transaction.rowLimit.take(), try unshownRows.takeUnshownRows(.together))
+            try merger.applyBuffered()
+            if transaction.progress == transaction.earlierProgress {
+                transaction.rowLimit = limit.map { $0 + unshownCount }
+            } else {
+                transaction.usesScans = false
+            }
+        }
+        try projector.project()
+        // Only one scan per table is kept, so a second migration in this transaction would evict it on every attempt.
+        if !keepsScans || !migrations.isEmpty { transaction.usesScans = false }
+    }
+
+    /// Makes durable what is kept outside the file, which must happen before a new batch leaves this process.
+    func finish(collectedUntil end: Instant = SharedDatabase.systemTime()) throws(TablesError) {
+        try file.journal?.commit()
+        batchLog.didCommit()
+        // Notes have the time of the system clock. A file that replaces this one cannot have older ones of its own.
+        let time = max(transaction.lastNoteTime ?? 0, end.nanoseconds / 1_000_000 - 1)
+        file.sidecar.advance(
+            to: transaction.progress[clock.author], noteTime: time, hasUnnotedChanges: transaction.hasUnnotedChanges,
+            journalMark: try file.journal?.mark ?? 0)
+        file.publishNotices()
+    }
+
+    /// Sends all fills in slices.
+    func sendFills() throws(TablesError) {
+        // A peer applies each batch at once, which takes it up to three times as long as it takes to send.
+        let batchSize = file.pace.rowCount / 4 + 1
+        var pace = file.pace
+        while catalog.hasUnsentFills {
+            let batchCount = max(1, pace.rowCount / batchSize)
+            _ = try pace.run { () throws(TablesError) in
+                try withSlice { () throws(TablesError) in
+                    for _ in 0..<batchCount {
+                        guard let table = catalog.tables.first(where: { !$0.fills.isEmpty }) else { return }
+                        try store.sendFills(of: table, limit: batchSize)
+                        try batchLog.publish()
+                    }
+                }
+                return true
+            }
+        }
+    }
+
+    func showUnshownRows() throws(TablesError) {
+        var pace = file.pace
+        while catalog.hasUnshownRows {
+            // Each row is read, shown and stored.
+            let limit = pace.rowCount / 3 + 1
+            _ = try pace.run { () throws(TablesError) in
+                try withSlice { () throws(TablesError) in try unshownRows.takeUnshownRows(.inSlices, limit: limit) > 0 }
+            }
+        }
+    }
+}
+
+/// Keeping write transactions short: one that meets long work is rolled back, and takes a detour without the lock.
+extension TransactionRunner {
+    /// An application that writes faster than Mesh can follow would cause detours forever; a migration needs three.
+    private static let detourLimit: Int = 8
+
+    /// Like ``withTransaction(peer:isRepeatable:_:)``, also in the middle of other work in slices.
+    func withSlice<Result>(
+        peer: SyncProgress = SyncProgress(), isRepeatable: Bool = false, _ body: () throws(TablesError) -> Result
+    ) throws(TablesError) -> Result {
+        // SQLite would refuse to commit an orphan, so this module runs the actions of foreign keys itself.
+        let checksKeys = connection.checksForeignKeys
+        if connection.isIdle { connection.checksForeignKeys = false }
+        defer { connection.checksForeignKeys = checksKeys }
+        var (next, detourCount) = (Transaction(), 0)
+        // The rehearsal that commits the closure is followed by an empty transaction, which shows its rows.
+        var rehearsed: Result?
+        func work() throws(TablesError) -> Result {
+            try perform(peer: peer, isRepeatable: isRepeatable && rehearsed == nil) { () throws(TablesError) in
+                if let rehearsed { rehearsed } else { try body() }
+            }
+        }
+        while true {
+            let attempt = next
+            next = Transaction()
+            if let result = try run(attempt, next: next, work) { return result }
+            guard let detour = attempt.detour else { continue }
+            if detour != .replayRedoLog { detourCount += 1 }
+            switch detour {
+            case .replayRedoLog: try longValues.replayRedoLog()
+            case .moveJournal: try longValues.moveJournalInSlices()
+            case .rehearse:
+                if !attempt.hasCaughtUp, try collectIntoJournal(peer: peer) { break }
+                let outcome = try Rehearsal.run(attempt, in: self) { () throws(TablesError) -> Result? in
+                    if attempt.hasCaughtUp { return .some(try work()) }
+                    try perform(peer: peer, isRepeatable: false) {}
+                    return rehearsed
+                }
+                switch outcome {
+                case .committed(let result): rehearsed = result
+                case .outdated: detourCount -= 1
+                case .overtaken: break
+                case .impossible(let reason): next.reasonForLongLock = reason
+                }
+            }
+            if detourCount >= Self.detourLimit { next.reasonForLongLock = "the file changed faster than Mesh followed" }
+        }
+    }
+
+    /// Makes an attempt under the write lock, or returns `nil` after preparing the next.
+    private func run<Result>(_ attempt: Transaction, next: Transaction, _ work: () throws(TablesError) -> Result)
+        throws(TablesError) -> Result?
+    {
+        let rollbackCount = attempt.rollbacks.count
+        try file.begin("BEGIN IMMEDIATE", attempt)
+        let start = SharedDatabase.systemTime()
+        defer {
+            file.longestSlice = max(file.longestSlice, attempt.rowCount)
+            file.end()
+        }
+        do throws(TablesError) {
+            let result = try work()
+            try connection.run("COMMIT")
+            reportLock(heldFor: SharedDatabase.systemTime() - start)
+            try finish()
+            return .some(result)
+        } catch {
+            // The rollback makes the cached records stale, except for the detours that begin before any change.
+            if attempt.detour == nil || attempt.detour == .rehearse { catalog.invalidate() }
+            if error == .interrupted, let content = attempt.formerSidecar { file.sidecar.save(content) }
+            guard attempt.rollbacks.count > rollbackCount || attempt.longRead != nil || attempt.detour != nil else {
+                throw error
+            }
+            (next.rollbacks, next.reasonForLongLock) = (attempt.rollbacks, attempt.reasonForLongLock)
+            if attempt.detour == nil { (next.scans, next.overlaps) = (attempt.scans, attempt.overlaps) }
+            attempt.scans = [:]
+            try attempt.longRead.take()?(next)
+            return .none
+        }
+    }
+
+    /// Explains a long lock, unless only the machine was slow.
+    private func reportLock(heldFor duration: Interval) {
+        guard file.worksInSlices, duration >= file.pace.longLock, transaction.rowCount > file.pace.rowLimit else {
+            return
+        }
+        let cause = transaction.reasonForLongLock ?? "a large transaction or missed changes had to appear at once"
+        transaction.notices.append("the write lock was held for \(duration.nanoseconds / 1_000_000) ms: \(cause)")
+    }
+}
