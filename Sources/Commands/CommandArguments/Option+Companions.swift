@@ -18,14 +18,17 @@ extension Option {
             summary: "a custom merge rule: SQL that combines two values, such as max(a, b)"),
         Option(name: "--append-only", value: "NAME,...", summary: "tables whose rows can only be added"),
         Option(
+            name: "--unlisted", value: "TABLE.COLUMN,...",
+            summary: "columns, or unshared tables, whose losing values are not worth listing"),
+        Option(
             name: "--name", value: "NAME",
             summary: "the database's name on all nodes (default: the last one, or the file name without .db)"
         ),
         Option(
             name: "--verify-interval", value: "SECONDS",
             summary: "the time between automatic comparisons, or 0 for none (default: 600)"),
-        Option(name: "--dry-run", value: nil, summary: "only say of each table whether it is safe to share"),
-        Option(name: "--strict", value: nil, summary: "refuse tables that are at risk, instead of warning"),
+        Option(name: "--dry-run", value: nil, summary: "only check the schema for what concurrent writes can break"),
+        Option(name: "--strict", value: nil, summary: "refuse tables that have a risk, instead of warning"),
         Option(name: "--status", value: nil, summary: "show the peers, their lag, and what needs attention"),
         Option(name: "--json", value: nil, summary: "with --status: print JSON"),
         Option(name: "--metrics", value: nil, summary: "print the status in the text format of Prometheus"),
@@ -35,7 +38,9 @@ extension Option {
             name: "--conflicts", value: nil,
             summary: "list values that lost a conflict, parked rows, orphans and waiting changes"),
         Option(name: "--restore", value: "N", summary: "replace the winner of conflict N with the losing value"),
-        Option(name: "--dismiss", value: "N", summary: "discard the losing value of conflict N"),
+        Option(
+            name: "--dismiss", value: "N",
+            summary: "discard the losing value of conflict N, or with \"all\" of every one"),
         Option(
             name: "--merge-duplicates", value: "NAME,...",
             summary: "merge the parked rows of tables, with their children, into those with the same unique value"),

@@ -43,6 +43,7 @@ enum Attach {
         case "--metrics": return try showStatus(.metrics, options)
         case "--verify": return try verify(options)
         case "--conflicts": try showConflicts(SharedDatabase.deferring(options.path))
+        case "--dismiss" where options["--dismiss"] == "all": try SharedDatabase(recovered: options.path).dismissAll()
         case "--restore", "--dismiss":
             let database = try SharedDatabase(recovered: options.path)
             let number = options["--restore"] ?? options["--dismiss"] ?? ""
@@ -76,27 +77,29 @@ enum Attach {
         let copy = try SharedDatabase(copyOf: options.path)
         do {
             _ = (try options.group(remembered: copy.group), try options.verifyInterval)
-            try share(tables, in: copy)
+            try share(tables, options, in: copy)
         } catch {
             Console.print((error as? UsageError)?.message ?? "\(error)")
             return false
         }
         Console.print("these tables can be shared: \(tables.map { $0.name }.joined(separator: ", "))")
-        let verdicts = try TableVerdict.all(of: copy.sharedTables, merged: copy.columnsWithRules, in: options.path)
-        for verdict in verdicts {
-            if verdict.risks.isEmpty { Console.print("\(verdict.table) is safe") }
-            for line in RiskLog.lines(of: verdict) { Console.print(line) }
+        let shared = try copy.sharedTables
+        let warnings = try SchemaReview.warnings(for: shared, merged: copy.columnsWithRules, in: options.path)
+        for line in SchemaReport.scope + SchemaReport.lines(of: warnings) { Console.print(line) }
+        if case let others = shared.filter({ name in !warnings.contains { $0.table == name } }), !others.isEmpty {
+            Console.print("these checks found nothing in: \(others.joined(separator: ", "))")
         }
-        return options["--strict"] == nil || verdicts.allSatisfy { $0.risks.isEmpty }
+        return options["--strict"] == nil || !warnings.contains { $0.cause.isRisk }
     }
 
-    private static func share(_ tables: [SharedTable], in database: SharedDatabase) throws {
+    private static func share(_ tables: [SharedTable], _ options: AttachOptions, in database: SharedDatabase) throws {
         // A service keeps its command line when a migration renames or drops one of the tables.
         let gone = try tables.filter { try database.wasShared($0.name) }
         for table in gone { Console.print("--tables names \(table.name), which was renamed or dropped") }
         let present = tables.filter { !gone.contains($0) }
         try database.checkKeyCollations(of: present)
         try database.share(present)
+        if !tables.isEmpty { try database.setUnlistedTables(options.unlistedTables) }
     }
 
     /// Shares tables, and returns the loop that syncs the database.
@@ -112,7 +115,7 @@ enum Attach {
         let group = try options.group(remembered: former)
         let risks = options.action == nil ? RiskLog(path: path, isStrict: options["--strict"] != nil) : nil
         try risks?.update(database, adding: tables)
-        try share(tables, in: database)
+        try share(tables, options, in: database)
         try database.renameFormerJournal()
         // Taking the write lock now spares the application's first commit.
         try database.flushBookkeeping()
@@ -174,6 +177,7 @@ enum Attach {
 
     private static func showConflicts(_ database: SharedDatabase) throws {
         for conflict in try database.conflicts { Console.print("\(conflict.id): \(conflict)") }
+        if let notice = RowCounts.discardNotice(try database.discardedConflictCount) { Console.print(notice) }
         for parked in try database.parkedRows {
             let row = parked.row.map { $0.description }.joined(separator: ", ")
             Console.print("\(parked.table): \(row) is parked: \(parked.reason)")

@@ -25,6 +25,7 @@ struct AttachOptions {
         let actions = Self.actions.filter(arguments.has)
         guard actions.count <= 1 else { throw UsageError("\(actions[0]) and \(actions[1]) cannot be combined") }
         guard !arguments.has("--json") || actions == ["--status"] else { throw UsageError("--json needs --status") }
+        if arguments.has("--unlisted"), !arguments.has("--tables") { throw UsageError("--unlisted needs --tables") }
         self.folder = arguments.operands[0]
         self.path = arguments.operands[1]
         self.action = actions.first
@@ -52,7 +53,7 @@ struct AttachOptions {
         guard (1...limit).contains(name.utf8.count) else {
             throw UsageError("a database name must be 1 to \(limit) bytes long: choose one with --name")
         }
-        return DatabaseGroup(name: name, fileName: fileName)
+        return DatabaseGroup(name: name, fileName: fileName, isChosen: self["--name"] != nil)
     }
 
     /// The seconds between periodic comparisons with the peers; zero turns them off.
@@ -83,6 +84,9 @@ struct AttachOptions {
         }
     }
 
+    /// The unshared tables that `--unlisted` names as a whole.
+    var unlistedTables: [String] { list("--unlisted").filter { !$0.contains(".") } }
+
     /// The tables to share, with their merge rules.
     var tables: [SharedTable] {
         get throws(UsageError) {
@@ -109,6 +113,10 @@ struct AttachOptions {
             for name in list("--sets") {
                 let column = try column("--sets", name)
                 tables[column.table].sets.append(column.name)
+            }
+            for name in list("--unlisted") where name.contains(".") || tables.contains(where: { $0.name == name }) {
+                let column = try column("--unlisted", name)
+                tables[column.table].unlistedColumns.append(column.name)
             }
             for rule in mergeRules {
                 let parts = rule.split(separator: "=", maxSplits: 1).map { part in

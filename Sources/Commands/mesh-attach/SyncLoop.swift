@@ -132,6 +132,7 @@ final class SyncLoop {
         if let name = remembered?.name, name != group.name { throw OtherGroup(own: group.name, other: name) }
         if remembered != group { try database.join(group) }
         try risks?.update(database)
+        try exchange.admitPeers()
         try exchange.detectRestore()
         // Local changes are sent even if remote ones cannot be applied.
         let application = Result { try exchange.applyReceived() }
@@ -221,6 +222,7 @@ final class SyncLoop {
         var status = try AttachmentStatus(database, log.rowCounts(database))
         status.isAttached = true
         status.error = log.error
+        status.strangers = exchange.admission.strangers
         status.missedChanges = verifier.missedChanges
         status.differingRows = verifier.differingRows
         let (progress, tables) = (try database.progress, try database.sharedTables)

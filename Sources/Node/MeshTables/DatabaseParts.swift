@@ -78,6 +78,7 @@ final class DatabaseParts {
         batchLog.resetForTransaction()
         idIndex.resetForTransaction()
         store.resetForTransaction()
+        conflictLog.resetForTransaction()
         tombstones.resetForTransaction()
         restores.resetForTransaction()
         idReuse.resetForTransaction()

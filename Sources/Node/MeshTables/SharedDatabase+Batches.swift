@@ -1,6 +1,6 @@
 public import MeshCore
 
-/// Providing batches to other databases, and compacting the log.
+/// Providing batches and snapshots to other databases.
 extension SharedDatabase {
     /// The version vector of this database, including its own changes.
     public var progress: SyncProgress {

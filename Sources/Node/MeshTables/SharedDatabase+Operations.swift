@@ -82,4 +82,14 @@ extension SharedDatabase {
 
     /// The descriptions of the tables in which one column has taken the name of another, or that share a name.
     package var reusedNames: Bytes { parts.matcher.reusedNames }
+
+    /// Dismisses all conflicts, including those of the tables and columns that are gone.
+    package func dismissAll() throws(TablesError) { try transactions.withTransaction(parts.conflictLog.removeAll) }
+
+    /// Declares the unshared tables, such as caches, whose rows are not listed when a remote deletion cascades to them.
+    package func setUnlistedTables(_ names: [String]) throws(TablesError) {
+        let folded = names.map { $0.folded }
+        guard try parts.conflictLog.unlistedTables != folded else { return }
+        try transactions.withTransaction { () throws(TablesError) in try parts.conflictLog.setUnlistedTables(folded) }
+    }
 }

@@ -148,11 +148,16 @@ extension SharedDatabase {
 
     /// The latest 10,000 values that lost to concurrent changes, oldest first.
     ///
-    /// A later write to the cell resolves its conflict on all replicas.
+    /// A conflict stays until it is dismissed, or until any replica writes its values again.
     public var conflicts: [Conflict] {
         get throws(TablesError) {
-            try transactions.withCurrentState { () throws(TablesError) in try parts.conflictLog.readConflicts().open }
+            try transactions.withCurrentState { () throws(TablesError) in try parts.conflictLog.conflicts() }
         }
+    }
+
+    /// How many conflicts were discarded because the list was full, since all were last dismissed.
+    package var discardedConflictCount: Int {
+        get throws(TablesError) { try parts.conflictLog.discardedCount }
     }
 
     /// The end of the reason for parking a row whose unique value another row has.

@@ -5,18 +5,32 @@ package struct DatabaseGroup: Equatable, Sendable {
     package let name: String
     /// The name that the file had when it was last told its group, without folder and extension.
     package let fileName: String
+    /// Whether the operator has chosen the name, as opposed to taking that of the file.
+    package let isChosen: Bool
 
-    package init(name: String, fileName: String) { (self.name, self.fileName) = (name, fileName) }
+    package init(name: String, fileName: String, isChosen: Bool = false) {
+        (self.name, self.fileName, self.isChosen) = (name, fileName, isChosen || name != fileName)
+    }
 }
 
+/// The group of the file, and the tables that it shares.
 extension SharedDatabase {
     /// The group that the file remembers; `nil` if it was never attached, or only by an earlier release.
     package var group: DatabaseGroup? {
         get throws(TablesError) {
             try transactions.withCurrentState { () throws(TablesError) in
                 guard let name = try connection.setting("group").string else { return nil }
-                return DatabaseGroup(name: name, fileName: try connection.setting("file name").string ?? "")
+                return DatabaseGroup(
+                    name: name, fileName: try connection.setting("file name").string ?? "",
+                    isChosen: try connection.setting("group is chosen") == 1)
             }
+        }
+    }
+
+    /// Digests of the latest schemas that the file has had while it shared a table, which tell its application.
+    package var schemaHistory: [UInt64] {
+        get throws(TablesError) {
+            try transactions.withCurrentState { () throws(TablesError) in try catalog.schemaHistory }
         }
     }
 
@@ -24,6 +38,7 @@ extension SharedDatabase {
         guard try self.group != group else { return }
         try transactions.withTransaction { () throws(TablesError) in
             try connection.set("group", to: SQLValue(group.name))
+            try connection.set("group is chosen", to: group.isChosen ? 1 : 0)
             try connection.set("file name", to: SQLValue(group.fileName))
         }
     }

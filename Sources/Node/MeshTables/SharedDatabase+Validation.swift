@@ -56,7 +56,7 @@ extension Connection {
     @_optimize(none)
     func validationErrors(for table: SharedTable) throws(TablesError) -> [TablesError] {
         guard let definition = try TableDefinition(table.name, self) else { return [.noTable(table.name)] }
-        if Bookkeeping.columns.contains(where: { $0.table == table.name.folded }) { return [.nameClash(table.name)] }
+        if Bookkeeping.hasTable(table.name.folded) { return [.nameClash(table.name)] }
         if definition.isVirtual { return [.unsupported(table: table.name, "no rows of its own")] }
         if try hasRows("SELECT 1 FROM pragma_table_list(?) WHERE type = 'shadow'", [SQLValue(definition.name)]) {
             return [.unsupported(table: table.name, "the internal data of a virtual table")]
@@ -71,6 +71,9 @@ extension Connection {
             errors.append(
                 .unsupported(
                     table: table.name, "a constraint, index or trigger that only its application can run (\(error))"))
+        }
+        for name in table.unlistedColumns where definition.index(of: name) == nil {
+            errors.append(.noColumn(table: table.name, column: name))
         }
         let names = table.counters + table.sets + table.merges.keys.sorted()
         for (position, name) in names.enumerated() where !names[..<position].contains(name) {

@@ -15,6 +15,10 @@ public struct SharedTable: Hashable, Sendable, ExpressibleByStringLiteral {
     public var merges: [String: String]
     /// Whether rows can only be inserted, and never updated or deleted.
     public var isAppendOnly: Bool
+    /// Columns whose losing values are not worth listing as conflicts, such as the time of the last change.
+    ///
+    /// Unlike the merge rules, these may differ between replicas, and each ``SharedDatabase/share(_:)`` sets them anew.
+    public var unlistedColumns: [String] = []
 
     public init(
         _ name: String, counters: [String] = [], sets: [String] = [], merges: [String: String] = [:],

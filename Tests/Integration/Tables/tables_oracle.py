@@ -54,12 +54,14 @@ def judge(events: list[Event], hosts: int) -> tuple[list[str], Counter[str]]:
         found += [] if meant == write["meant"] else [f"wrong-row: order {label} was deleted with {write['meant']}"]
         found += [f"resurrected: order {label}"] if write["is_certain"] and label in orders else []
     changes = [write for write in writes if write["action"] == "note"]
-    # A later write replaces the value that it has seen, and resolves the conflicts of those that lost against that.
+    # A later write replaces only the value that it has seen, but a restored file loses its list of conflicts.
+    has_restore = any(event["event"] == "restore" for event in events)
     replaced = {
         write["value"]
         for index, write in enumerate(changes)
         for later in changes[index + 1 :]
-        if later["reached"] == write["reached"] and later["old"] != write["old"]
+        if later["reached"] == write["reached"]
+        and (later["old"] == write["value"] or has_restore and later["old"] != write["old"])
     }
     counts = Counter(missed=len(everything) - len(writes), refused=sum(event["event"] == "refused" for event in events))
     for write in writes:

@@ -165,7 +165,7 @@ import Testing
         #expect(try SharedDatabase("\(folder)/a.db").author == author)
     }
 
-    @Test func `A value that lost a conflict is listed until it is written again`() throws {
+    @Test func `A value that lost a conflict is listed until it is restored on any replica`() throws {
         let (one, other) = try pair("CREATE TABLE notes (id INTEGER PRIMARY KEY, title)", ["notes"])
         try one.run("INSERT INTO notes VALUES (1, 'a')")
         try exchange(one, other)

@@ -21,6 +21,9 @@ enum AttachSubcommand {
 
             With --tables, any application may write to those tables on any machine, even offline, and the changes are
             merged. They are replicated through the channel tables/NAME.
+
+            Without --name, databases with the same file name start to sync only if they have the same tables and
+            columns. A value that loses a conflict stays listed until you restore or dismiss it.
             """,
         exitStatuses: [
             .success: "success; after --verify, the tables are equal",

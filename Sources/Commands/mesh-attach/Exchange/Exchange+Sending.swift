@@ -117,7 +117,7 @@ extension Exchange {
 
     /// Returns this database's progress if it should be published now.
     private func statusToPublish(_ progress: SyncProgress) throws -> PeerProgress? {
-        var new = status
+        var new = try identified(status)
         new.progress = progress
         new.compacted = try database.compacted
         new.snapshotSource =
@@ -130,7 +130,7 @@ extension Exchange {
         let hasChanged =
             new.compacted != status.compacted || new.progress.without(id) != status.progress.without(id)
             || new.unusedNames != status.unusedNames || new.reusedNames != status.reusedNames
-            || new.time > status.time + 86_400
+            || new.schemas != status.schemas || new.time > status.time + 86_400
         let isDue = hasChanged && Clocks.now - sent.statusTime > Self.statusInterval
         return !sent.hasStatus || new.snapshotSource != status.snapshotSource || isDue ? new : nil
     }

@@ -14,6 +14,7 @@ final class Exchange {
     private let feed: ChangeFeed
     private let rewindCount: Int
 
+    private(set) var admission: Admission = Admission()
     var peers: Peers = Peers()
     var mailbox: Mailbox = Mailbox()
     var status: PeerProgress
@@ -67,27 +68,51 @@ final class Exchange {
         if updates.hasReconnected {
             // After a reconnect, the node may have lost what was written to it.
             (sent, connectionTime) = (SendState(), Clocks.now)
+            admission.reset()
             peers.reset()
             mailbox.reset()
         }
-        for (key, value) in updates.values {
-            let parts = key.split(separator: "/")
-            guard let number = parts.first.flatMap({ UInt64($0) }) else { continue }
-            let author = NodeID(number & ~UpgradeNotice.idBit)
-            if number & UpgradeNotice.idBit != 0 {
-                if author == id { sent.hasUpgradeNotice = !value.isEmpty }
-                if author != id { peers.record(key, of: author, batchIDs: value.isEmpty ? nil : []) }
-            } else if author == id {
-                readOwn(key, parts, value)
-            } else {
-                read(key, parts, value, of: author)
-            }
-        }
+        for (key, value) in updates.values { read(key, value) }
         if let failure = updates.failure {
             connectionTime = nil
             throw SyncChannel.NodeUnavailable(folder: channel.folder, reason: failure)
         }
         return !updates.isEmpty
+    }
+
+    private func read(_ key: String, _ value: String) {
+        let parts = key.split(separator: "/")
+        guard let number = parts.first.flatMap({ UInt64($0) }) else { return }
+        let author = NodeID(number & ~UpgradeNotice.idBit)
+        if author != id, admission.hold(key, value, of: author) { return }
+        if number & UpgradeNotice.idBit != 0 {
+            if author == id { sent.hasUpgradeNotice = !value.isEmpty }
+            if author != id { peers.record(key, of: author, batchIDs: value.isEmpty ? nil : []) }
+        } else if author == id {
+            readOwn(key, parts, value)
+        } else {
+            read(key, parts, value, of: author)
+        }
+    }
+
+    /// Reads the keys of the databases that have turned out to be related, and reports the others.
+    func admitPeers() throws {
+        guard admission.isHolding || !admission.strangers.isEmpty else { return }
+        var own = try identified(status)
+        own.progress = try database.progress
+        for (key, value) in admission.review(own: own, id: id, at: Clocks.unixTime) { read(key, value) }
+        for location in admission.strangers { printOnce(Admission.notice(of: location)) }
+    }
+
+    /// Returns a status with the current facts by which other databases recognize this one.
+    func identified(_ status: PeerProgress) throws -> PeerProgress {
+        var new = status
+        let node = try node ?? channel.node
+        self.node = node
+        new.origin = PeerProgress.origin(node: node, path: path)
+        new.hasChosenName = try database.group?.isChosen == true
+        new.schemas = try database.schemaHistory
+        return new
     }
 
     private func readOwn(_ key: String, _ parts: [Substring], _ value: String) {

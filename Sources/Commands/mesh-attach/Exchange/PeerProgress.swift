@@ -4,7 +4,7 @@ import MeshTables
 /// The sync status that a database publishes to its peers.
 struct PeerProgress: Equatable, WireCodable {
     /// The format of this build's batches and snapshots.
-    static let currentFormat: UInt64 = 2
+    static let currentFormat: UInt64 = 3
 
     /// The host name and file path, for display.
     var location: Bytes
@@ -22,6 +22,9 @@ struct PeerProgress: Equatable, WireCodable {
     var incarnation = UInt64.random(in: 0...UInt64(UInt32.max))
     /// The format of the database's batches and snapshots; the status of format 1 ends before this field.
     var format: UInt64 = currentFormat
+    /// Whether the operator has chosen the database's name, and digests of its schemas; both are absent in format 2.
+    var hasChosenName: Bool = false
+    var schemas: [UInt64] = []
     /// The descriptions that a new database needs to read batches from before a name was reused.
     var reusedNames: Bytes = Bytes()
     /// Hashes of the names of the tables and columns that the database has dropped or unshared, in ascending order.
@@ -58,6 +61,9 @@ struct PeerProgress: Equatable, WireCodable {
         writer.number(time)
         writer.number(incarnation)
         writer.number(format)
+        writer.flag(hasChosenName)
+        writer.number(schemas.count)
+        for digest in schemas { writer.fixed64(digest) }
         writer.bytes(reusedNames)
         for hash in unusedNames { writer.fixed64(hash) }
     }
@@ -71,7 +77,11 @@ struct PeerProgress: Equatable, WireCodable {
         self.time = try reader.number()
         self.incarnation = try reader.number()
         self.format = reader.remaining > 0 ? try reader.number() : 1
-        guard format == Self.currentFormat else { return }
+        guard (2...Self.currentFormat).contains(format) else { return }
+        if format > 2 {
+            self.hasChosenName = try reader.flag()
+            for _ in 0..<(try reader.count(each: 8, limit: 1_024)) { schemas.append(try reader.fixed64()) }
+        }
         self.reusedNames = try reader.bytes(limit: 65_536)
         while reader.remaining > 0 { unusedNames.append(try reader.fixed64()) }
     }

@@ -4,7 +4,7 @@ import MeshTables
 /// The other databases in a ``SyncChannel``, and the keys that they have written to it.
 struct Peers {
     /// The time after which an offline database stops delaying compaction; 7 days, in seconds.
-    private static let timeout: UInt64 = 7 * 86_400
+    static let timeout: UInt64 = 7 * 86_400
 
     /// The progress of the active peers, which excludes former IDs and peers that have timed out.
     private(set) var statuses: [NodeID: PeerProgress] = [:]

@@ -32,6 +32,8 @@ struct AttachmentStatus {
     var isAttached: Bool = false
     var error: String?
     var peers: [Peer] = []
+    /// The locations of the databases that have the same name, but are not known to be related.
+    var strangers: [String] = []
     var missedChanges: Int = 0
     var differingRows: Int = 0
 
@@ -79,9 +81,11 @@ struct AttachmentStatus {
             lines += peer.verification.differentTables.map { "  \($0) differs, and cannot be repaired" }
             lines += peer.verification.uncomparedTables.map { "  \($0.name) was not compared: \($0.reason)" }
         }
+        lines += strangers.map(Admission.notice)
         lines += waiting.map { "remote changes are waiting for \($0.reason)" }
         lines += otherRules.map { StatusLog.otherRuleNotice(for: $0) }
         lines.append(counts.summary)
+        if let notice = RowCounts.discardNotice(counts.discardedConflicts) { lines.append(notice) }
         if let notice = counts.parkingNotice { lines.append(notice) }
         if isAttached {
             let (missed, differing) = (Console.count(missedChanges, "missed change"), differingRows)
@@ -107,7 +111,8 @@ struct AttachmentStatus {
             "format": .count(Self.version), "attached": .flag(isAttached), "error": error.map { .text($0) } ?? .null,
             "tables": .texts(tables), "peers": .list(peers),
             "waiting": .list(waiting.map { ["reason": .text($0.reason), "batches": .count($0.count)] }),
-            "different_rules": .texts(otherRules),
+            "different_rules": .texts(otherRules), "unrelated": .texts(strangers),
+            "discarded_conflicts": .count(counts.discardedConflicts),
             "conflicts": .count(counts.conflicts), "parked_rows": .count(counts.parkedRows),
             "orphans": .count(counts.orphans), "missed_changes": .count(missedChanges),
             "differing_rows": .count(differingRows),
@@ -150,6 +155,7 @@ struct AttachmentStatus {
             single("different_rules", "Columns for which a peer has another merge rule.", otherRules.count),
             family("waiting", "1 for each reason for which remote changes are waiting.", reasons),
             single("conflicts", "Values that lost to a concurrent write.", counts.conflicts),
+            single("discarded_conflicts", "Conflicts that the full list has discarded.", counts.discardedConflicts),
             single("parked_rows", "Rows that are withheld from their table.", counts.parkedRows),
             single("orphans", "Rows whose foreign key refers to a missing row.", counts.orphans),
             single("missed_changes_total", "Changed rows that only a scan has found.", missedChanges),

@@ -1,6 +1,6 @@
 import MeshTables
 
-/// Prints the risks of the shared tables at the start, and those that a migration adds.
+/// Prints the warnings about the schema at the start, and those that a migration adds.
 final class RiskLog {
     /// What `--strict` says to tables at risk.
     struct Refusal: Error, CustomStringConvertible {
@@ -11,13 +11,9 @@ final class RiskLog {
     private let path: String
     private let isStrict: Bool
     private var schemaVersion: Int64?
-    private var risky: [TableVerdict] = []
+    private var warnings: [SchemaWarning] = []
 
     init(path: String, isStrict: Bool) { (self.path, self.isStrict) = (path, isStrict) }
-
-    static func lines(of verdict: TableVerdict) -> [String] {
-        verdict.risks.map { "\(verdict.table) is at risk: \($0)" }
-    }
 
     /// Reviews the schema if it has changed.
     ///
@@ -29,12 +25,16 @@ final class RiskLog {
                 (table.counters + table.sets + table.merges.keys).map { (table: table.name, column: $0) }
             }
             let merged = try rules + database.columnsWithRules
-            let known = Set(risky.flatMap(Self.lines))
-            risky = try TableVerdict.all(of: names, merged: merged, in: path).filter { !$0.risks.isEmpty }
+            let known = Set(warnings)
+            warnings = try SchemaReview.warnings(for: names, merged: merged, in: path)
             schemaVersion = version
-            for line in risky.flatMap(Self.lines) where !known.contains(line) { Console.print(line) }
+            for line in SchemaReport.lines(of: warnings.filter { !known.contains($0) }) { Console.print(line) }
         }
-        if isStrict, !risky.isEmpty { throw Refusal(tables: risky.map { $0.table }) }
+        guard isStrict, case let risky = Set(warnings.filter { $0.cause.isRisk }.map { $0.table }), !risky.isEmpty
+        else {
+            return
+        }
+        throw Refusal(tables: risky.sorted())
     }
 
     /// Reviews the schema at the next update, because another file may have the same version.

@@ -3,6 +3,8 @@ import MeshTables
 /// The numbers of rows and values that need a person's attention.
 struct RowCounts {
     var conflicts: Int = 0
+    /// The conflicts that newer ones have pushed out of the full list.
+    var discardedConflicts: Int = 0
     var parkedRows: Int = 0
     var orphans: Int = 0
     /// Says that rows are withheld, and what brings them back; `nil` if none is.
@@ -13,9 +15,16 @@ struct RowCounts {
     /// - Complexity: O(rows) if the database has foreign keys.
     init(_ database: SharedDatabase) throws {
         self.conflicts = try database.conflicts.count
+        self.discardedConflicts = try database.discardedConflictCount
         let parked = try database.parkedRows
         (self.parkedRows, self.parkingNotice) = (parked.count, Self.parkingNotice(for: parked))
         self.orphans = try database.orphans.count
+    }
+
+    static func discardNotice(_ count: Int) -> String? {
+        guard count > 0 else { return nil }
+        return "the list of conflicts was full, and has discarded the oldest \(count); "
+            + "\"--dismiss all\" empties it, and --unlisted keeps columns out of it"
     }
 
     static func parkingNotice(for parked: [(table: String, row: [SQLValue], reason: String)]) -> String? {

@@ -13,7 +13,8 @@ public struct Batch: Hashable, Sendable {
     /// The encoded batch, to be sent to other databases.
     public let bytes: Bytes
 
-    static let version: UInt8 = 2
+    /// Format 2 has the same layout, but its values have no ``Entry/Intent``, so its builds would merge differently.
+    static let version: UInt8 = 3
     /// The year 4199; later timestamps would leave too little room for their successors.
     static let stampLimit = HybridLogicalClock.Stamp(1 << 62)
 
@@ -31,7 +32,7 @@ public struct Batch: Hashable, Sendable {
     init(_ bytes: Bytes) throws(WireError) {
         var reader = WireReader(bytes)
         let version = try reader.byte()
-        guard version == Self.version || version == LegacyBatch.format else { throw .unknownVersion(version) }
+        guard (LegacyBatch.format...Self.version).contains(version) else { throw .unknownVersion(version) }
         self.bytes = bytes
         self.author = try reader.node()
         self.stamp = try HybridLogicalClock.Stamp(from: &reader)
@@ -57,7 +58,7 @@ public struct Batch: Hashable, Sendable {
 
     var version: WriteVersion { WriteVersion(stamp: stamp, author: author) }
 
-    /// Returns the tables and rows of a batch of the current format.
+    /// Returns the tables and rows of a batch of format 2 or later.
     func changes() throws(TablesError) -> Changes {
         var reader = try body().changes
         return try decoded { () throws(WireError) in try Changes(from: &reader) }

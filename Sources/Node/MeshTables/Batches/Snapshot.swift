@@ -2,8 +2,6 @@ import MeshCore
 
 /// The stored rows of another database, for one that lacks its compacted batches.
 struct Snapshot {
-    static let version: UInt8 = 2
-
     let isLegacy: Bool
     let progress: SyncProgress
     let compaction: CompactionState
@@ -14,7 +12,7 @@ struct Snapshot {
         do throws(WireError) {
             let version = try reader.byte()
             isLegacy = version == LegacyBatch.format
-            guard version == Self.version || isLegacy else { throw .unknownVersion(version) }
+            guard (LegacyBatch.format...Batch.version).contains(version) else { throw .unknownVersion(version) }
             progress = try SyncProgress(from: &reader)
             compaction = isLegacy ? CompactionState() : try CompactionState(from: &reader)
             changes = isLegacy ? try Changes(legacySnapshot: &reader) : try Changes(from: &reader)

@@ -66,7 +66,10 @@ final class Capture: DatabasePart {
         let replaced = makeCollector()
         for table in catalog.tables {
             let (touched, isMigrated) = (collector.rows(of: table), migrations[table.id] != nil)
-            if !touched.touches.isEmpty { transaction.touchedTables.insert(table.id) }
+            if !touched.touches.isEmpty {
+                transaction.touchedTables.insert(table.id)
+                announceUnsharedParents(of: table)
+            }
             guard table.layout?.needsCount == true, isMigrated || touched.mayHaveReplaced else { continue }
             let count = try store.rowCount(of: table)
             let wasCompared = isMigrated && collector.migrations[table.id]?.scan == nil
@@ -83,7 +86,15 @@ final class Capture: DatabasePart {
         try batchLog.publish()
     }
 
-    /// - Returns: The tables whose first share was postponed.
+    /// Tells peers that the references in a table have no origins because their parents are unshared here.
+    private func announceUnsharedParents(of table: Table) {
+        for parent in catalog.tables where parent.isUnshared && catalog.sharedTable(named: parent.name) == nil {
+            let names = (table.name.folded, parent.name.folded)
+            if catalog.foreignKeys.contains(where: { ($0.child, $0.parent) == names }) { batchLog.announce(parent) }
+        }
+    }
+
+    /// Reads the new notes into a collector, and returns the tables whose first share was postponed.
     private func takeNotes(into collector: ChangeCollector) throws(TablesError) -> [Table] {
         var new: [Table] = []
         var lead: Int64 = 0
@@ -194,7 +205,7 @@ final class Capture: DatabasePart {
     }
 
     /// Returns the keys of the rows that have changed without a note, given how many are missing.
-    func replacedKeys(of table: Table, count: Int64) throws(TablesError) -> [[SQLValue]] {
+    private func replacedKeys(of table: Table, count: Int64) throws(TablesError) -> [[SQLValue]] {
         guard let layout = table.layout else { return [] }
         var keys: [[SQLValue]] = try missingRivals(of: table, layout)
         if count > 0, keys.count != count {
@@ -254,7 +265,7 @@ extension Capture {
     }
 
     /// Prepares the first capture of the tables for which it was postponed.
-    func beginFirstShare(of new: [Table], in collector: ChangeCollector) throws(TablesError) {
+    private func beginFirstShare(of new: [Table], in collector: ChangeCollector) throws(TablesError) {
         for table in new {
             if transaction.isDeferred {
                 if try store.hasStoredRows(table) || table.layout == nil { transaction.needsLock = true }

@@ -61,10 +61,18 @@ extension ChangeCollector {
         return true
     }
 
+    /// Returns how the values of a new row in the table compete with concurrent writes to the same key.
+    func intent(ofInserting row: Row, _ touch: TouchedRows.Touch) throws(TablesError) -> Entry.Intent {
+        // Inserting a parked row again is how an application corrects it, and a restored file may be repeating updates.
+        if touch.hasInheritedNote { return .update }
+        if row.state.isAlive, try parking.contains(row) { return .update }
+        return touch.isEditedSinceInsertion || !isFullyNoted ? .insertionOrUpdate : .insertion
+    }
+
     /// Adds the entries for a cell of an inserted row.
     func addInsertion(
         of value: SQLValue, _ field: TableLayout.Field, _ row: Row, over seen: RowState, tag: UInt64,
-        to entries: inout [Entry]
+        intent: Entry.Intent = .update, to entries: inout [Entry]
     ) throws(TablesError) {
         if addRestoration(of: value, field, over: seen, tag: tag, to: &entries) { return }
         overwrite(field.id, in: seen, &entries)
@@ -76,7 +84,11 @@ extension ChangeCollector {
             entries.append(Entry(column: field.id, kind: .value, rank: rank, version: version, value: 0))
             return addIncrement(of: field.id, from: 0, to: count, RowState(), tag: tag, to: &entries)
         }
-        entries.append(try entry(value, field))
+        var inserted = try entry(value, field)
+        // An update is unlikely to have written a default, so that one gets no benefit of the doubt.
+        let isDefault = intent == .insertionOrUpdate ? try connection.isDefault(value, of: field) : false
+        inserted.intent = isDefault ? .insertion : intent
+        entries.append(inserted)
         guard field.rule == .set else { return }
         for element in try connection.elements(of: value) ?? [] {
             entries.append(Entry(column: field.id, kind: .element, version: version, tag: tag, value: .text(element)))

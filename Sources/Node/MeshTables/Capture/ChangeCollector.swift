@@ -368,6 +368,7 @@ final class ChangeCollector: DatabasePart {
         row.shown = [SQLValue?](repeating: .none, count: row.table.columns.count)
         // The application has not seen the values of a live row that was not in its table, so they are concurrent.
         let seen = row.state.isAlive || isPreexisting ? RowState() : row.state
+        let intent = try intent(ofInserting: row, touch)
         for index in layout.cells {
             let field = layout.fields[index]
             row.shown[field.id] = .some(values[index])
@@ -383,7 +384,8 @@ final class ChangeCollector: DatabasePart {
                 overwrite(field.id, in: seen, &entries)
                 entries.append(try entry(values[index], field))
             } else {
-                try addInsertion(of: values[index], field, row, over: seen, tag: insertion.tag, to: &entries)
+                try addInsertion(
+                    of: values[index], field, row, over: seen, tag: insertion.tag, intent: intent, to: &entries)
             }
         }
         if row.state.isAlive,

@@ -10,6 +10,8 @@ final class TouchedRows {
         var insertion: UInt64?
         /// Whether that insertion was noted before this file was copied or restored.
         var isInsertionInherited: Bool = false
+        /// Whether the row was updated or saved again after that insertion.
+        var isEditedSinceInsertion: Bool = false
         var wasDeleted: Bool = false
         /// Whether a row with counters was certainly deleted, as opposed to being in the way of an insertion.
         var hasEndedCounters: Bool = false
@@ -135,6 +137,7 @@ final class TouchedRows {
         touches[index].noteCount += 1
         if tag > 0 { touches[index].time = Instant(nanoseconds: Int64(truncatingIfNeeded: tag >> 12) &* 1_000_000) }
         touches[index].isVacated = event == .deletion
+        touches[index].isEditedSinceInsertion = earlier.insertion != nil && !earlier.isVacated
         if isInherited { touches[index].hasInheritedNote = true } else { touches[index].isInherited = false }
         if event == .deletion || event == .keyChange { touches[index].hasChangedRows = true }
         if isInherited || event == .insertion || event == .keyChange {

@@ -1,77 +1,154 @@
 import MeshCore
 
-/// Records in `mesh_conflicts` what has lost to concurrent changes, and lists it.
+/// The list of what has lost to concurrent changes, in `mesh_conflicts`, and its readable copy in `mesh_lost_values`.
 ///
-/// The list is local: each database fills it from the joins that it performs. Recording needs the write lock, so a
-/// deferred transaction that meets a conflict is repeated with the lock.
+/// A conflict holds its own copy of the losing values. It stays until it is dismissed, its row has those values again,
+/// or more than ``limit`` newer ones exist, which is counted. Its number is never used again.
+///
+/// The list is local: each database fills it from the joins that it performs. Changing it needs the write lock, so a
+/// deferred transaction that would do so is repeated with the lock.
 final class ConflictLog: DatabasePart {
+    /// A row of `mesh_conflicts`.
+    struct Record {
+        let id: Int64
+        /// The ID of the table and the identity of the row; for an unshared table, zero and its name.
+        let table: Int64
+        let row: SQLValue
+        /// The ID of the column, an explanation, or NULL for a row that was deleted or replaced.
+        let column: SQLValue
+        let lost: SQLValue
+        /// The version of the losing write of a cell, or the time after which an insertion can restore a row.
+        let version: WriteVersion
+    }
+
+    static let limit: Int = 10_000
+    /// The number of the last conflict; a file of format 2 or 3 has no such setting.
+    static let counterSetting: String = "last conflict"
+    static let isCellConflict: String = "t = ? AND k = ? AND c = ? AND stamp = ? AND author = ?"
+    private static let discardedSetting: String = "discarded conflicts"
+    /// What is added to the ID of a column to store the origin of its reference in a lost row.
+    private static let originOffset: Int = 1 << 20
+    /// The timestamp of a conflict that no later insertion ends.
+    private static let never: HybridLogicalClock.Stamp = HybridLogicalClock.Stamp(.max >> 1)
+
     let file: DatabaseFile
-    private let clock: AuthorClock
-    private let catalog: Catalog
+    let clock: AuthorClock
+    let catalog: Catalog
+    let store: RowStore
     private let idIndex: IDIndex
-    private let store: RowStore
+    /// The conflicts whose rows in `mesh_lost_values` this transaction has yet to write; `nil` for all.
+    private var unexported: Set<Int64>? = []
+    /// The IDs of the tables in which it has renumbered a row.
+    private var renumberedTables: Set<Int64> = []
+    private var hasAdded: Bool = false
+    /// Caches for one transaction.
+    private var isKnownEmpty: Bool?
+    private var unlisted: [Int64: Set<Int>] = [:]
 
     init(_ parts: DatabaseParts) {
         (file, clock, catalog, idIndex, store) = (parts.file, parts.clock, parts.catalog, parts.idIndex, parts.store)
     }
 
-    /// Returns the conflicts of the tables that exist, and the IDs of those that a later write has resolved.
-    @_optimize(none)
-    func readConflicts() throws(TablesError) -> (open: [Conflict], resolved: [SQLValue]) {
-        var (open, resolved): ([Conflict], [SQLValue]) = ([], [])
-        for found in try connection.all("SELECT n, t, k, c, lost, stamp, author FROM mesh_conflicts ORDER BY n") {
-            guard let table = catalog.table(found[1].integer ?? 0), let layout = table.layout else { continue }
-            let row = try store.row(EncodedKey(found[2]), of: table)
-            let (id, key) = (found[0].integer ?? 0, try idIndex.key(of: row))
-            let version = WriteVersion(stamp: found[5], author: found[6])
-            if let column = found[3].integer.map({ Int($0) }) {
-                guard let loser = row.state.losers.first(where: { $0.column == column && $0.version == version }),
-                    row.state.isAlive
-                else {
-                    resolved.append(found[0])
-                    continue
-                }
-                guard table.columns[column].presence == .present else { continue }
-                let (name, lost) = (table.columns[column].names.current, try lostValue(of: loser, in: row.state))
-                open.append(Conflict(id: id, table: table.name, key: key, column: name, lost: [lost]))
-            } else if found[4] == .null {
-                open.append(
-                    Conflict(id: id, table: table.name, key: key, column: nil, lost: [], explanation: found[3].string))
-            } else if let insertion = row.state.insertion, insertion.rank == .write,
-                insertion.version.stamp > version.stamp
-            {
-                resolved.append(found[0])
-            } else {
-                let values = try decoded { () throws(WireError) in try Self.decodeValues(found[4].bytes) }
-                var lost: [SQLValue] = []
-                for field in layout.fields {
-                    let fallback = try connection.evaluate(default: field.defaultValue)
-                    lost.append(
-                        try restorable(
-                            values[field.id] ?? fallback, origin: values[Self.originOffset + field.id], field))
-                }
-                for (index, value) in zip(layout.key, key) { lost[index] = value }
-                open.append(
-                    Conflict(id: id, table: table.name, key: key, column: nil, lost: lost, explanation: found[3].string)
-                )
-            }
-        }
-        return (open, resolved)
+    func resetForTransaction() {
+        (unexported, renumberedTables, hasAdded, isKnownEmpty, unlisted) = ([], [], false, nil, [:])
     }
 
-    /// What is added to the ID of a column to store the origin of its reference in a lost row.
-    private static let originOffset: Int = 1 << 20
+    // MARK: - Reading
 
-    /// Returns a value of a lost row; a reference has its parent's current id, or a placeholder if that is taken.
-    private func restorable(_ value: SQLValue, origin: SQLValue?, _ field: TableLayout.Field) throws(TablesError)
+    /// Returns the conflicts of the tables and columns that exist.
+    func conflicts(where condition: String = "1", _ values: [SQLValue] = []) throws(TablesError) -> [Conflict] {
+        var conflicts: [Conflict] = []
+        for record in try records(where: condition, values) {
+            if let found = try record.table == 0 ? unsharedRow(record) : conflict(record) { conflicts.append(found) }
+        }
+        return conflicts
+    }
+
+    /// How many conflicts the limit has pushed out since the list was last emptied.
+    var discardedCount: Int {
+        get throws(TablesError) { Int(try connection.setting(Self.discardedSetting).integer ?? 0) }
+    }
+
+    func records(where condition: String, _ values: [SQLValue]) throws(TablesError) -> [Record] {
+        let query = "SELECT n, t, k, c, lost, stamp, author FROM mesh_conflicts WHERE \(condition) ORDER BY n"
+        return try connection.all(query, values).map {
+            Record(
+                id: $0[0].integer ?? 0, table: $0[1].integer ?? 0, row: $0[2], column: $0[3], lost: $0[4],
+                version: WriteVersion(stamp: $0[5], author: $0[6]))
+        }
+    }
+
+    /// Returns the conflicts of a row that is being changed.
+    func records(of row: Row, isRenumbered: Bool) throws(TablesError) -> [Record] {
+        if isKnownEmpty == nil { isKnownEmpty = try !connection.hasRows("SELECT 1 FROM mesh_conflicts LIMIT 1") }
+        guard isKnownEmpty == false else { return [] }
+        let found = try records(where: "t = ? AND k = ?", [row.table.sqlID, row.id.value])
+        if isRenumbered {
+            renumberedTables.insert(row.table.id)
+            unexported?.formUnion(found.map { $0.id })
+        }
+        return found
+    }
+
+    @_optimize(none)
+    private func conflict(_ record: Record) throws(TablesError) -> Conflict? {
+        guard let table = catalog.table(record.table), let layout = table.layout else { return nil }
+        let row = try store.row(EncodedKey(record.row), of: table)
+        let (key, values) = (try idIndex.key(of: row), try lostValues(of: record, in: table))
+        if let id = record.column.integer {
+            guard let field = layout.fields.first(where: { $0.id == id }) else { return nil }
+            return Conflict(
+                id: record.id, table: table.name, key: key, column: field.name, lost: [values[field.id] ?? .null])
+        }
+        var lost: [SQLValue] = []
+        if record.lost != .null {
+            for field in layout.fields {
+                let fallback = try connection.evaluate(default: field.defaultValue)
+                lost.append(values[field.id] ?? fallback)
+            }
+            for (index, value) in zip(layout.key, key) { lost[index] = value }
+        }
+        return Conflict(
+            id: record.id, table: table.name, key: key, column: nil, lost: lost, explanation: record.column.string)
+    }
+
+    @_optimize(none)
+    private func unsharedRow(_ record: Record) throws(TablesError) -> Conflict? {
+        guard let table = try TableDefinition(record.row.string ?? "", connection) else { return nil }
+        let stored = try record.lost.decoding { reader throws(WireError) in
+            var values: [String: SQLValue] = [:]
+            for name in try reader.strings() { values[name] = .some(try SQLValue(from: &reader)) }
+            return values
+        }
+        var lost: [SQLValue] = []
+        for column in table.columns {
+            let fallback = try connection.evaluate(default: column.defaultValue)
+            lost.append(stored?[column.name.folded] ?? fallback)
+        }
+        return Conflict(
+            id: record.id, table: table.name, key: table.key.map { lost[$0] }, column: nil, lost: lost,
+            explanation: record.column.string)
+    }
+
+    /// Returns the values of a conflict by column ID.
+    func lostValues(of record: Record, in table: Table) throws(TablesError) -> [Int: SQLValue] {
+        var values = try decoded { () throws(WireError) in try Self.decodeValues(record.lost.bytes) }
+        for field in table.layout?.fields ?? [] {
+            guard let value = values[field.id], let origin = values[Self.originOffset + field.id] else { continue }
+            values[field.id] = .some(try reference(value, origin: origin.unsigned, field))
+        }
+        return values
+    }
+
+    /// Returns a lost reference with its parent's current id, or a placeholder if another row has taken that.
+    private func reference(_ value: SQLValue, origin: UInt64, _ field: TableLayout.Field) throws(TablesError)
         -> SQLValue
     {
-        guard let origin else { return value }
-        let value = try idIndex.number(of: origin.unsigned).map(value.referring) ?? value
+        let value = try idIndex.number(of: origin).map(value.referring) ?? value
         guard let id = value.referencedID?.integer, let parent = field.idSource.flatMap(catalog.table),
             let column = parent.layout?.definition.keyNames.first,
             let holder = try store.shownRow(withID: .integer(id), of: parent),
-            try holder.id.parts(count: 1).origins != [origin.unsigned]
+            try holder.id.parts(count: 1).origins != [origin]
         else { return value }
         return value.referring(to: try connection.placeholder(for: id, in: parent.name, column: column))
     }
@@ -87,100 +164,27 @@ final class ConflictLog: DatabasePart {
         return values
     }
 
-    // MARK: - Recording conflicts
+    // MARK: - Recording
 
-    /// Records the values that lose through a join.
-    func recordConflicts(of row: Row, before: RowState, joined: [Entry]) throws(TablesError) {
-        let state = row.state
-        func isUnseenWrite(_ entry: Entry) -> Bool {
-            // The first value of a new column may be an edit that came before Mesh saw the column.
-            entry.isLive && entry.kind != .deletion && entry.kind != .number && entry.version.author != .implicitWriter
-                && (entry.rank > .declaredDefault || entry.kind == .insertion) && !state.isDeleted(entry)
-        }
-        guard state.isAlive else {
-            let counters = row.table.columns.indices.filter { row.table.columns[$0].rule == .counter }
-            if before.isAlive, !counters.isEmpty {
-                row.deletedCounters = RowState(
-                    stored: before.entries.filter { $0.kind == .insertion || counters.contains($0.column) })
-            }
-            row.deletedCounters?.join(joined.filter { counters.contains($0.column) })
-            if before.isAlive {
-                let values = try store.values(of: before, row.table)
-                if row.shownKey == nil { row.shown = values }
-                if before.entries.contains(where: isUnseenWrite) { try recordLostRow(values, row, state: before) }
-                for loser in before.losers where isUnseenWrite(loser) {
-                    var lost = values
-                    lost[loser.column] = try lostValue(of: loser, in: before)
-                    try recordLostRow(lost, row)
-                }
-            }
-            guard joined.contains(where: { isUnseenWrite($0) && !before.entries.contains($0) }) else { return }
-            var update = RowState()
-            update.join(joined.filter { $0.kind != .deletion })
-            var values = try store.values(of: update, row.table)
-            if let deleted = row.deletedCounters {
-                for id in counters { values[id] = try store.value(of: id, rule: .counter, in: deleted) }
-            }
-            for id in values.indices where values[id] == .none { values[id] = row[shown: id] }
-            if row.shownKey == nil { row.shown = values }
-            return try recordLostRow(values, row, state: update)
-        }
-        if joined.contains(where: { $0.kind == .deletion }),
-            before.entries.contains(where: { $0.belongsToInsertion && isUnseenWrite($0) && !state.hasSlot(of: $0) })
-        {
-            // The row was deleted and inserted again, which ends the increments and elements of the old one.
-            try recordLostRow(try store.values(of: before, row.table), row)
-        }
-        try listMergedInsertions(of: row, before: before)
-        try listRivalCounts(of: row, before: before, joined: joined)
-        let losers = state.losers
-        guard !losers.isEmpty else { return }
-        let known = before.isAlive ? before.losers : []
-        for loser in losers {
-            if try isCopiedCount(loser, in: state) {
-                // A copy has the value of a later moment, which the increments may only have reached now.
-                guard known.contains(loser), !transaction.isDeferred, try !isCopiedCount(loser, in: before) else {
-                    continue
-                }
-                try connection.run(
-                    "DELETE FROM mesh_conflicts WHERE t = ? AND k = ? AND c = ? AND stamp = ? AND author = ?",
-                    [row.table.sqlID, row.id.value, SQLValue(loser.column)] + loser.version.values)
-            }
-            if known.contains(loser) { continue }
-            if case .custom(let expression) = row.table.columns[loser.column].rule, loser.rank == .write,
-                let winner = state.winner(.value, loser.column),
-                connection.merge(loser.value, winner.value, by: expression) != .none
-            {
-                continue
-            }
-            try recordConflict(row, column: SQLValue(loser.column), lost: .null, loser.version)
-        }
+    /// Records a value that has lost against another of its cell.
+    func recordLoser(_ loser: Entry, of row: Row) throws(TablesError) {
+        let key = [row.table.sqlID, row.id.value, SQLValue(loser.column)] + loser.version.values
+        guard try records(where: Self.isCellConflict, key).isEmpty else { return }
+        try add(Array(key[..<3]), lost: try encoded(loser, in: row.state), loser.version)
     }
 
-    /// Returns the value that a cell has lost with an entry.
-    ///
-    /// The first value of a counter may be a copy that already includes the increments of other authors.
-    func lostValue(of loser: Entry, in state: RowState) throws(TablesError) -> SQLValue {
-        guard loser.rank < .write else { return try store.value(of: loser, in: state) }
-        let own = state[loser.column].filter { $0.version.author == loser.version.author }
-        return try store.value(of: loser, in: RowState(stored: own))
+    /// Updates the value of a conflict whose losing write is still in its row, where increments are added to it.
+    func refresh(_ record: Record, in row: Row) throws(TablesError) {
+        let loser = row.state.losers.first { SQLValue($0.column) == record.column && $0.version == record.version }
+        guard let loser, case let lost = try encoded(loser, in: row.state), lost != record.lost else { return }
+        guard !transaction.isDeferred else { return transaction.needsLock = true }
+        try connection.run("UPDATE mesh_conflicts SET lost = ? WHERE n = ?", [lost, .integer(record.id)])
+        unexported?.insert(record.id)
     }
 
-    /// Whether the first value of a counter on one database has lost nothing, because the others have counted up to it.
-    private func isCopiedCount(_ loser: Entry, in state: RowState) throws(TablesError) -> Bool {
-        guard loser.rank < .write, state.has(.count, loser.column) else { return false }
-        return try store.value(of: loser.column, rule: .counter, in: state)
-            == .some(try lostValue(of: loser, in: state))
-    }
-
-    /// Lists a row with an automatic id that is one row only because two insertions without notes had equal values.
-    private func listMergedInsertions(of row: Row, before: RowState) throws(TablesError) {
-        let counts = [before, row.state].map { $0[Entry.wholeRow].count { $0.isUnnotedInsertion && $0.isLive } }
-        guard counts[1] > max(1, counts[0]), row.table.key.count == 1, row.table.layout?.hasAutomaticIDs != false,
-            try row.id.hasOrigin
-        else { return }
-        try recordConflict(
-            row, explanation: "two computers inserted equal rows that no trigger saw, which count as one")
+    private func encoded(_ loser: Entry, in state: RowState) throws(TablesError) -> SQLValue {
+        let values = [SQLValue?](repeating: .none, count: loser.column) + [.some(try lostValue(of: loser, in: state))]
+        return .blob(Self.encodeLostRow(values, state: RowState(stored: [loser])))
     }
 
     /// Records a row that was deleted by an author that had not seen its last change.
@@ -192,21 +196,12 @@ final class ConflictLog: DatabasePart {
         throws(TablesError)
     {
         let now = WriteVersion(stamp: isReplaced ? Self.never : transaction.latest, author: clock.author)
-        try recordConflict(row, column: .null, lost: .blob(Self.encodeLostRow(values, state: state)), now)
+        try add([row.table.sqlID, row.id.value, .null], lost: .blob(Self.encodeLostRow(values, state: state)), now)
     }
 
     /// Records the present values of a row that is about to be deleted or replaced.
     func recordLoss(of row: Row, isReplaced: Bool = false) throws(TablesError) {
         try recordLostRow(try store.values(of: row.state, row.table), row, isReplaced: isReplaced)
-    }
-
-    /// Records a row that is about to be deleted once more for each losing value of its cells, which end with it.
-    func recordLosers(of row: Row, in values: [SQLValue?]) throws(TablesError) {
-        for loser in row.state.losers {
-            var lost = values
-            lost[loser.column] = try lostValue(of: loser, in: row.state)
-            try recordLostRow(lost, row)
-        }
     }
 
     /// Records a conflict of a row unless it already has one with this explanation.
@@ -216,13 +211,22 @@ final class ConflictLog: DatabasePart {
         try recordConflict(row, explanation: explanation)
     }
 
-    /// The timestamp of a conflict that no later insertion resolves.
-    private static var never: HybridLogicalClock.Stamp { HybridLogicalClock.Stamp(.max >> 1) }
-
     /// Records a conflict of a row that was not deleted; the explanation takes the place of the column.
     func recordConflict(_ row: Row, explanation: String, lost: Bytes? = nil) throws(TablesError) {
         let version = WriteVersion(stamp: Self.never, author: clock.author)
-        try recordConflict(row, column: SQLValue(explanation), lost: lost.map { .blob($0) } ?? .null, version)
+        try add([row.table.sqlID, row.id.value, SQLValue(explanation)], lost: lost.map { .blob($0) } ?? .null, version)
+    }
+
+    /// Records a row of an unshared table that a remote deletion has deleted, and of which no other copy exists.
+    func recordCascade(of values: [SQLValue], in table: TableDefinition, from parent: String) throws(TablesError) {
+        guard try !unlistedTables.contains(table.name.folded) else { return }
+        let lost = SQLValue.encoding { writer in
+            writer.strings(table.columns.map { $0.name.folded })
+            for value in values { value.encode(into: &writer) }
+        }
+        let explanation = "this unshared row was deleted with its row of \(parent), which another computer deleted"
+        let version = WriteVersion(stamp: Self.never, author: clock.author)
+        try add([0, SQLValue(table.name.folded), SQLValue(explanation)], lost: lost, version)
     }
 
     static func encodeLostRow(_ values: [SQLValue?], state: RowState = RowState()) -> Bytes {
@@ -240,55 +244,155 @@ final class ConflictLog: DatabasePart {
         return Bytes(writer.take())
     }
 
-    private func recordConflict(_ row: Row, column: SQLValue, lost: SQLValue, _ version: WriteVersion)
-        throws(TablesError)
-    {
+    /// - Parameter place: The table, row and column of a ``Record``.
+    private func add(_ place: [SQLValue], lost: SQLValue, _ version: WriteVersion) throws(TablesError) {
         guard !transaction.isDeferred else { return transaction.needsLock = true }
+        let last = try connection.setting(Self.counterSetting).integer ?? 0
+        let id = max(last, try connection.integer("SELECT max(n) FROM mesh_conflicts")) &+ 1
+        try connection.set(Self.counterSetting, to: .integer(id))
         try connection.run(
-            "INSERT INTO mesh_conflicts (t, k, c, lost, stamp, author) VALUES (?, ?, ?, ?, ?, ?)",
-            [row.table.sqlID, row.id.value, column, lost] + version.values)
-        try connection.run("DELETE FROM mesh_conflicts WHERE n <= (SELECT max(n) FROM mesh_conflicts) - 10000")
-        let notice = "only the latest 10,000 conflicts are kept; older ones were discarded"
-        if connection.changeCount > 0, !transaction.notices.contains(notice) { transaction.notices.append(notice) }
+            "INSERT INTO mesh_conflicts (n, t, k, c, lost, stamp, author) VALUES (?, ?, ?, ?, ?, ?, ?)",
+            [.integer(id)] + place + [lost] + version.values)
+        unexported?.insert(id)
+        (hasAdded, isKnownEmpty) = (true, false)
     }
 
-    /// Lists the rows whose increments are sent without knowing whether they have been sent before.
-    func listRepeatableIncrements(_ notes: [(table: Int64, values: [SQLValue])]) throws(TablesError) {
-        let explanation: String = "the files beside the database were missing, so its last increments may count twice"
-        var listed: Set<Row.Reference> = []
-        for (id, values) in notes {
-            guard let table = catalog.table(id),
-                let row = try store.shownRow(Array(values.prefix(table.key.count)), of: table),
-                listed.insert(row.reference).inserted
-            else { continue }
-            try recordConflict(row, explanation: explanation, lost: Self.encodeLostRow(row.shown))
-        }
-    }
-
-    /// Lists a counter for which two files have sent different sums in the name of one original.
-    ///
-    /// Only one of them counts, and nothing tells whether the other had increments that no third entry includes.
-    func listRivalCounts(of row: Row, before: RowState, joined: [Entry]) throws(TablesError) {
-        for entry in joined where entry.kind == .count && entry.version.author != .implicitWriter {
-            let rival: Entry? = before[entry.column].first {
-                $0.kind == .count && $0.version == entry.version && $0.tag == entry.tag
+    /// Moves the conflicts of a column to another one that turns out to be the same.
+    func moveConflicts(ofColumn source: Int, to id: Int, of table: Table) throws(TablesError) {
+        for record in try records(where: "t = ? AND c = ?", [table.sqlID, SQLValue(source)]) {
+            let values = try decoded { () throws(WireError) in try Self.decodeValues(record.lost.bytes) }
+            let lost = SQLValue.encoding { writer in
+                for (key, value) in values.sorted(by: { $0.key > $1.key }) {
+                    writer.number(key >= Self.originOffset ? Self.originOffset + id : id)
+                    value.encode(into: &writer)
+                }
             }
-            guard let rival, rival.value != entry.value else { continue }
-            let (kept, lost): (Entry, Entry) = entry.replaces(rival) ? (entry, rival) : (rival, entry)
-            let difference: Int64 = (lost.value.integer ?? 0) &- (kept.value.integer ?? 0)
-            let name: String = row.table.columns[entry.column].names.current
-            try recordConflict(
-                row,
-                explanation: "two restored or copied files disagree on \(name), to which one would add \(difference)")
+            try connection.run(
+                "UPDATE mesh_conflicts SET c = ?, lost = ? WHERE n = ?", [SQLValue(id), lost, .integer(record.id)])
+            unexported?.insert(record.id)
         }
     }
 
-    /// Lists a row whose deletion has no effect, because it was concurrent with its merge into another.
-    func listDeletionDuringMerge(of row: Row, before: RowState, joined entries: [Entry]) throws(TablesError) {
-        guard !before.isAlive, before.has(.deletion, Entry.wholeRow), entries.first?.kind == .deletion else { return }
-        let sides: [[Entry]] = [Array(before[Entry.wholeRow]), entries].map { $0.filter { $0.kind == .deletion } }
-        let isMerge: [Bool] = sides.map { $0.contains { if case .blob = $0.value { true } else { false } } }
-        guard isMerge[0] != isMerge[1], !sides.joined().contains(where: { $0.value == Entry.duplicate }) else { return }
-        try recordConflict(row, explanation: "it was deleted while another computer merged it into a row that stays")
+    // MARK: - Removing
+
+    /// Removes the conflicts that meet an SQL condition.
+    func remove(where condition: String, _ values: [SQLValue] = []) throws(TablesError) {
+        if !transaction.isRehearsal {
+            let selected = "SELECT n FROM mesh_conflicts WHERE \(condition)"
+            try connection.run("DELETE FROM mesh_lost_values WHERE conflict IN (\(selected))", values)
+        }
+        try connection.run("DELETE FROM mesh_conflicts WHERE \(condition)", values)
+    }
+
+    func removeAll() throws(TablesError) {
+        try remove(where: "1")
+        try connection.remove(Self.discardedSetting)
+    }
+
+    /// Gives the conflicts of format 2 or 3 their own copy of the losing value, and removes those that had ended.
+    @_optimize(none)
+    func upgrade() throws(TablesError) {
+        guard try connection.setting(Self.counterSetting) == .null else { return }
+        try connection.set(
+            Self.counterSetting, to: .integer(try connection.integer("SELECT max(n) FROM mesh_conflicts")))
+        for record in try records(where: "typeof(c) <> 'text'", []) {
+            guard let table = catalog.table(record.table) else { continue }
+            let (state, id) = (try store.row(EncodedKey(record.row), of: table).state, SQLValue.integer(record.id))
+            if state.isAlive,
+                let loser = state.losers.first(where: {
+                    SQLValue($0.column) == record.column && $0.version == record.version
+                })
+            {
+                try connection.run(
+                    "UPDATE mesh_conflicts SET lost = ? WHERE n = ?", [try encoded(loser, in: state), id])
+            } else if record.column != .null
+                || state.insertion.map({ $0.rank == .write && $0.version.stamp > record.version.stamp }) == true
+            {
+                try remove(where: "n = ?", [id])
+            }
+        }
+    }
+
+    // MARK: - What is not listed
+
+    func unlistedColumns(of table: Table) throws(TablesError) -> Set<Int> {
+        if let known = unlisted[table.id] { return known }
+        let ids = try connection.setting("unlisted \(table.id)").string?.split(separator: " ").compactMap { Int($0) }
+        unlisted[table.id] = Set(ids ?? [])
+        return Set(ids ?? [])
+    }
+
+    /// Declares the columns of a table whose losing values are not listed, and removes those that are.
+    func setUnlistedColumns(_ ids: Set<Int>, of table: Table) throws(TablesError) {
+        try connection.set("unlisted \(table.id)", to: SQLValue(ids.sorted().map { "\($0)" }.joined(separator: " ")))
+        unlisted[table.id] = ids
+        for id in ids { try remove(where: "t = ? AND c = ?", [table.sqlID, SQLValue(id)]) }
+    }
+
+    /// The folded names of the unshared tables whose rows a remote deletion may delete without listing them.
+    var unlistedTables: [String] {
+        get throws(TablesError) {
+            try connection.setting("unlisted tables").decoding { reader throws(WireError) in try reader.strings() }
+                ?? []
+        }
+    }
+
+    func setUnlistedTables(_ names: [String]) throws(TablesError) {
+        try connection.set("unlisted tables", to: .encoding { $0.strings(names) })
+        for name in names { try remove(where: "t = 0 AND k = ?", [SQLValue(name)]) }
+    }
+
+    // MARK: - The copy for applications
+
+    /// Makes this transaction write all of `mesh_lost_values` again, which a ``RedoLog`` does not cover.
+    func exportAllLater() { unexported = nil }
+
+    /// Enforces the limit, and brings `mesh_lost_values` up to date.
+    @_optimize(none)
+    func finishTransaction(exportsAll: Bool) throws(TablesError) {
+        invariant(!transaction.isDeferred, "conflicts are exported under the write lock")
+        if hasAdded,
+            case let excess = try connection.integer("SELECT count(*) FROM mesh_conflicts") - Int64(Self.limit),
+            excess > 0
+        {
+            try remove(where: "n IN (SELECT n FROM mesh_conflicts ORDER BY n LIMIT ?)", [.integer(excess)])
+            try connection.set(Self.discardedSetting, to: .integer(Int64(try discardedCount) &+ excess))
+            transaction.notices.append(
+                "the list of conflicts is full, so the oldest \(excess) were discarded; it holds 10,000")
+        }
+        guard !transaction.isRehearsal else { return }
+        var (condition, values): (String, [SQLValue]) = ("1", [])
+        if !exportsAll, let unexported {
+            guard !unexported.isEmpty || !renumberedTables.isEmpty else { return }
+            let children = catalog.tables.filter { table in
+                guard let layout = table.layout else { return false }
+                let references = layout.hasAutomaticIDs ? layout.cells.map { layout.fields[$0] } : layout.fields
+                return references.contains { $0.idSource.map(renumberedTables.contains) == true }
+            }
+            condition = "n IN (SELECT value FROM json_each(?)) OR t IN (SELECT value FROM json_each(?))"
+            values = [SQLValue("\(Array(unexported))"), SQLValue("\(children.map { $0.id })")]
+        }
+        let selected = values.isEmpty ? "1" : "conflict IN (SELECT n FROM mesh_conflicts WHERE \(condition))"
+        try connection.run("DELETE FROM mesh_lost_values WHERE \(selected)", values)
+        for conflict in try conflicts(where: condition, values) { try export(conflict) }
+    }
+
+    @_optimize(none)
+    private func export(_ conflict: Conflict) throws(TablesError) {
+        // JSON has no blobs.
+        let parts = conflict.key.map { if case .blob = $0 { "hex(?)" } else { "?" } }.joined(separator: ", ")
+        let key =
+            conflict.key.count == 1
+            ? conflict.key[0] : try connection.value("SELECT json_array(\(parts))", conflict.key)
+        var names =
+            conflict.column.map { [$0] } ?? catalog.sharedTable(named: conflict.table)?.layout?.fields.map { $0.name }
+        if names == nil { names = try TableDefinition(conflict.table, connection)?.columns.map { $0.name } }
+        let cells: [[SQLValue]] = zip(names ?? [], conflict.lost).map { [SQLValue($0), $1] }
+        let reason = conflict.explanation ?? (conflict.column == nil ? "deleted or replaced" : "overwritten")
+        for cell in cells.isEmpty ? [[.null, .null]] : cells {
+            try connection.run(
+                "INSERT INTO mesh_lost_values VALUES (?, ?, ?, ?, ?, ?)",
+                [.integer(conflict.id), SQLValue(conflict.table), key ?? .null] + cell + [SQLValue(reason)])
+        }
     }
 }

@@ -9,6 +9,7 @@ final class ConflictResolver: DatabasePart {
     private let catalog: Catalog
     private let idIndex: IDIndex
     private let store: RowStore
+    private let conflictLog: ConflictLog
     private let editor: RowEditor
     private let triggerRunner: TriggerRunner
     private let transactions: Transactions
@@ -17,13 +18,21 @@ final class ConflictResolver: DatabasePart {
     init(_ parts: DatabaseParts) {
         (file, clock, catalog, idIndex, store) = (parts.file, parts.clock, parts.catalog, parts.idIndex, parts.store)
         (editor, triggerRunner, transactions) = (parts.editor, parts.triggerRunner, parts.transactions)
-        makeCollector = parts.makeCollector
+        (conflictLog, makeCollector) = (parts.conflictLog, parts.makeCollector)
     }
 
     /// Replaces the winning value with the losing one, or inserts a deleted row again.
     @_optimize(none)
     func restore(_ conflict: Conflict) throws {
         guard !conflict.lost.isEmpty else { return try dismiss(conflict) }
+        if try !conflictLog.records(where: "n = ? AND t = 0", [.integer(conflict.id)]).isEmpty {
+            guard let table = try TableDefinition(conflict.table, connection),
+                table.columns.count == conflict.lost.count
+            else { throw TablesError.schemaAndRows(table: conflict.table) }
+            let insertion = "INSERT OR ABORT \(TableLayout(table).insertion)"
+            try transactions.withApplicationWrite { try connection.run(insertion, conflict.lost) }
+            return try dismiss(conflict)
+        }
         let found = try transactions.withCurrentState { catalog.sharedTable(named: conflict.table) }
         guard let found, let layout = found.layout else { throw TablesError.noTable(conflict.table) }
         if try restoreUnderNewID(conflict) { return try dismiss(conflict) }
@@ -102,6 +111,8 @@ final class ConflictResolver: DatabasePart {
 
     /// Discards a losing value, on this replica only.
     func dismiss(_ conflict: Conflict) throws(TablesError) {
-        try connection.run("DELETE FROM mesh_conflicts WHERE n = ?", [.integer(conflict.id)])
+        func remove() throws(TablesError) { try conflictLog.remove(where: "n = ?", [.integer(conflict.id)]) }
+        // The application may call this within a transaction of its own.
+        if connection.isIdle { try transactions.withTransaction(remove) } else { try remove() }
     }
 }

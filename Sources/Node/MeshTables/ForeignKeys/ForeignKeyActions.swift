@@ -368,9 +368,7 @@ final class ForeignKeyActions: DatabasePart {
             guard try connection.row(key, layout) == nil, let row = try store.shownRow(key, of: table),
                 listed.insert(row.reference).inserted
             else { continue }
-            let all = try store.values(of: row.state, table)
-            try conflictLog.recordLostRow(all, row, state: row.state)
-            try conflictLog.recordLosers(of: row, in: all)
+            try conflictLog.recordLostRow(try store.values(of: row.state, table), row, state: row.state)
         }
     }
 
@@ -401,6 +399,7 @@ final class ForeignKeyActions: DatabasePart {
         var change = ParentChange(child, old: action.values, new: new, context: action.cause.context)
         (change.isRenumbering, change.isLocal) = (action.cause.isRenumbering, action.cause.isLocal || shared != nil)
         (change.isParking, change.row) = (action.cause.isParking, action.cause.row)
+        if shared == nil, new == nil { try conflictLog.recordCascade(of: action.values, in: child, from: key.parent) }
         guard let shared, let layout = shared.layout else { return change }
         let childKey = layout.key(of: action.values)
         // The statement may have run without the capture triggers.
@@ -418,7 +417,6 @@ final class ForeignKeyActions: DatabasePart {
             for id in all.indices where row[shown: id] != .none { all[id] = row[shown: id] }
             // Capture may have missed a change.
             for (field, value) in zip(layout.fields, action.values) { all[field.id] = .some(value) }
-            var shown = all
             if action.cause.origin != nil, let id = shared.description.column(named: key.childColumns[0]),
                 row.state.winner(.value, id)?.tag ?? 0 == 0, let value = row[shown: id],
                 let number = value.referencedID?.integer,
@@ -426,12 +424,10 @@ final class ForeignKeyActions: DatabasePart {
                     "SELECT 1 FROM main.\(quoted(key.parent)) WHERE \(key.parentColumns.condition)", [value])
             {
                 // Restoring the row must not give it to the parent that has taken the id.
-                shown[id] = value.referring(
+                all[id] = value.referring(
                     to: try connection.placeholder(for: number, in: key.parent, column: key.parentColumns[0]))
             }
-            try conflictLog.recordLostRow(shown, row, state: row.state)
-            // The conflicts of its cells end with the row.
-            try conflictLog.recordLosers(of: row, in: all)
+            try conflictLog.recordLostRow(all, row, state: row.state)
         }
         let outcome = action.reference.map { "now refers to \($0.listed)" } ?? "is deleted"
         notify("\(child.name) \(childKey.listed) \(outcome), because its row of \(key.parent) has gone")

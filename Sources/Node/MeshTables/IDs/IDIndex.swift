@@ -69,7 +69,8 @@ final class IDIndex: DatabasePart {
         knownToHaveNumbers = true
         if row.shownKey?[0].referencedID == old { try reserve(old, for: row) }
         noteFormerID(old, of: row.table)
-        notify("\(row.table.name) \(old) is now \(new), because another computer chose the same id")
+        let cause = "another computer chose the same id as this row or an earlier one had"
+        notify("\(row.table.name) \(old) is now \(new), because \(cause)")
     }
 
     func highestID(of table: Table, _ layout: TableLayout) throws(TablesError) -> Int64 {
@@ -110,11 +111,8 @@ extension IDIndex {
     func reservation(of id: SQLValue, _ table: Table) throws(TablesError) -> (
         holder: EncodedKey, version: WriteVersion
     )? {
-        guard try hasNumbers, case .blob(let bytes) = try connection.setting(reservationName(of: id, table)) else {
-            return nil
-        }
-        var reader = WireReader(bytes)
-        return try decoded { () throws(WireError) in
+        guard try hasNumbers else { return nil }
+        return try connection.setting(reservationName(of: id, table)).decoding { reader throws(WireError) in
             (EncodedKey(try SQLValue(from: &reader)), try WriteVersion(from: &reader))
         }
     }
@@ -225,7 +223,7 @@ extension Row {
     /// The origin that identifies such a row; those of real rows are random 64-bit numbers.
     fileprivate static var sequenceMarkOrigin: UInt64 { 1 }
 
-    /// Whether this is the result of ``SharedDatabase/sequenceMark(of:)``, whose id has not named a row.
+    /// Whether this is the result of ``IDIndex/sequenceMark(of:)``, whose id has not named a row.
     var isSequenceMark: Bool { table.key.count == 1 && (try? id.parts(count: 1).origins) == [Self.sequenceMarkOrigin] }
 }
 

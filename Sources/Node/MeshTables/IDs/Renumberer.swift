@@ -7,15 +7,18 @@ import MeshCore
 ///
 /// An application may hold any id that it has read. So no row gets an id that has named another one here, which means
 /// that both rows of a collision move, and no row moves to a lower id, above which SQLite would go on choosing.
+/// It may also sort by id, so the later rows of the same author move too, and keep their order.
 final class Renumberer: DatabasePart {
     let file: DatabaseFile
     private let clock: AuthorClock
-    private let batchLog: BatchLog
+    let batchLog: BatchLog
     private let catalog: Catalog
-    private let idIndex: IDIndex
-    private let store: RowStore
+    let idIndex: IDIndex
+    let store: RowStore
     private let conflictLog: ConflictLog
     private let editor: RowEditor
+    /// False for the temporary copy of a backup, whose rows must get exactly the ids that they have elsewhere.
+    var keepsOrder: Bool = true
 
     init(_ parts: DatabaseParts) {
         (file, clock, batchLog, catalog) = (parts.file, parts.clock, parts.batchLog, parts.catalog)
@@ -67,14 +70,20 @@ final class Renumberer: DatabasePart {
             }
             let usesSequence = layout.hasAutomaticIDs && layout.usesSequence
             if usesSequence { try idIndex.advanceSequence(of: table, past: rows) }
+            guard layout.hasAutomaticIDs, try idIndex.hasNumbers || !moving.isEmpty else { continue }
+            let highest = max(next, try idIndex.highestID(of: table, layout))
+            var leaders: Set<EncodedKey> = []
+            if keepsOrder {
+                (moving, leaders) = try keepingOrder(moving, changed: rows, highest: highest, table, layout)
+            }
             guard !moving.isEmpty else { continue }
-            try move(moving, above: max(next, try idIndex.highestID(of: table, layout)))
+            try move(moving, above: highest, leaders: leaders)
             if usesSequence { try idIndex.advanceSequence(of: table, past: moving) }
         }
     }
 
     /// Gives rows new ids; replicas with the same rows choose the same ones.
-    func move(_ rows: [Row], above highest: Int64) throws(TablesError) {
+    func move(_ rows: [Row], above highest: Int64, leaders: Set<EncodedKey> = []) throws(TablesError) {
         var next = highest
         // Replicas with other rows choose ranges that overlap, again and again. As in Ethernet's backoff, a second
         // attempt is therefore spread, over enough ids that most ranges miss each other.
@@ -86,13 +95,13 @@ final class Renumberer: DatabasePart {
             let number = next == .max ? Int64((try row.id.parts(count: 1).origins.first ?? 0) >> 2) : next + 1
             invariant(number > next || next == .max, "a new id is above all that are in use")
             next = max(next, number)
-            try renumber(row, to: .integer(number))
+            try renumber(row, to: .integer(number), leads: leaders.contains(row.id))
         }
     }
 
-    func renumber(_ row: Row, to number: SQLValue) throws(TablesError) {
+    func renumber(_ row: Row, to number: SQLValue, leads: Bool = false) throws(TablesError) {
         invariant(!transaction.isDeferred, "rows are renumbered under the write lock")
-        let entry = Entry(kind: .number, version: clock.version(), value: number)
+        let entry = Entry(kind: .number, version: clock.version(), tag: leads ? 1 : 0, value: number)
         // A wrong clock may have given them later timestamps.
         let later = row.state[Entry.wholeRow].filter { $0.kind == .number && $0.isLive && $0.version > entry.version }
         try editor.write(later.map { $0.overwritten } + [entry], to: row)
@@ -185,7 +194,7 @@ final class Renumberer: DatabasePart {
     /// Whether an id that a row claims has named another row here.
     ///
     /// It does not count if SQLite has reused the id of a deleted row, as it also does without sharing.
-    func hasNamedAnotherRow(_ id: SQLValue, _ row: Row, _ layout: TableLayout) throws(TablesError) -> Bool {
+    private func hasNamedAnotherRow(_ id: SQLValue, _ row: Row, _ layout: TableLayout) throws(TablesError) -> Bool {
         if let (holder, version) = try idIndex.reservation(of: id, row.table) {
             let mayBeReuse = !layout.usesSequence && row.remoteContext?.includes(version) != false
             if holder != row.id, mayBeReuse ? try store.row(holder, of: row.table).state.isAlive : true { return true }
@@ -216,18 +225,18 @@ final class Renumberer: DatabasePart {
     }
 
     /// Undoes the renumberings that would move a row of the table to a lower id.
-    func keepHigherIDs(of rows: [Row]) throws(TablesError) {
+    private func keepHigherIDs(of rows: [Row]) throws(TablesError) {
         for row in rows where row.state.isAlive && row.state.has(.number, Entry.wholeRow) {
             guard let shown = row.shownKey?[0].referencedID?.integer,
                 let new = try idIndex.key(of: row)[0].referencedID?.integer,
                 new < shown, shown < 1 << 62
             else { continue }
-            try renumber(row, to: .integer(shown))
+            try renumber(row, to: .integer(shown), leads: row.leadsLaterRows)
         }
     }
 
     /// Notices the changed rows whose ids SQLite chose on a computer where their table has another type of key.
-    func noticeRemoteIDs() throws(TablesError) {
+    private func noticeRemoteIDs() throws(TablesError) {
         for row in store.changedRows where row.table.layout?.hasAutomaticIDs == false && row.table.key.count == 1 {
             guard let layout = row.table.layout, try row.id.hasOrigin,
                 catalog.foreignKeys.hasOwnKey(layout.definition)
@@ -295,6 +304,8 @@ extension Renumberer {
         if write.version.author == clock.author, parent.shownKey == parent.table.key(forID: id) {
             return insertions.contains { $0.stamp <= write.version.stamp }
         }
+        // An author that does not share the table has not seen the row, and adds the origin itself once it does.
+        guard isOwn || !transaction.tablesUnsharedBySenders.contains(parent.table.id) else { return false }
         guard let context = child.remoteContext, context.includes(write.version),
             !numbers.contains(where: context.includes),
             insertions.contains(where: { context.includes($0) && $0.stamp <= write.version.stamp })
@@ -319,6 +330,9 @@ extension RowState {
 extension Row {
     /// The entry that has given the row its id.
     var claim: Entry? { state.winner(.number, Entry.wholeRow) ?? state.insertion }
+
+    /// Whether the row has a new id, above which the later rows of its author must be.
+    var leadsLaterRows: Bool { state.winner(.number, Entry.wholeRow)?.tag == 1 }
 
     /// Whether an application has inserted or updated the row since its table was shared.
     fileprivate var isWritten: Bool {

@@ -192,7 +192,7 @@ final class ReusedIDs: DatabasePart {
 /// Listing the concurrent changes that would have meant a deleted row if that guess was wrong.
 extension ReusedIDs {
     /// Records doubtful rows, which extend those that a table had before.
-    func recordDoubtfulRows(_ ids: [Int64], of table: Table) throws(TablesError) {
+    private func recordDoubtfulRows(_ ids: [Int64], of table: Table) throws(TablesError) {
         let earlier = try doubtfulRows(of: table).map { [$0.ids.lowerBound, $0.ids.upperBound] } ?? []
         guard !ids.isEmpty, let first = (ids + earlier).min(), let last = (ids + earlier).max() else { return }
         var writer = WireWriter()
@@ -205,13 +205,9 @@ extension ReusedIDs {
 
     private func doubtfulRows(of table: Table) throws(TablesError) -> DoubtfulRows? {
         if let known = knownDoubts[table.id] { return known }
-        var rows: DoubtfulRows?
-        if case .blob(let bytes) = try file.setting("doubtful \(table.id)") {
-            var reader = WireReader(bytes)
-            rows = try decoded { () throws(WireError) in
-                let (first, last) = (try reader.signed(), try reader.signed())
-                return DoubtfulRows(ids: first...max(first, last), version: try WriteVersion(from: &reader))
-            }
+        let rows = try file.setting("doubtful \(table.id)").decoding { reader throws(WireError) in
+            let (first, last) = (try reader.signed(), try reader.signed())
+            return DoubtfulRows(ids: first...max(first, last), version: try WriteVersion(from: &reader))
         }
         knownDoubts[table.id] = .some(rows)
         return rows
@@ -248,7 +244,7 @@ extension ReusedIDs {
     }
 
     /// Lists a doubtful row once for each table with such changes.
-    func listDoubtfulRow(_ row: Row, changedIn table: Table) throws(TablesError) {
+    private func listDoubtfulRow(_ row: Row, changedIn table: Table) throws(TablesError) {
         let explanation = "a concurrent change in \(table.name) may mean a deleted row that had its id"
         try conflictLog.recordOnce(row, explanation: explanation)
     }

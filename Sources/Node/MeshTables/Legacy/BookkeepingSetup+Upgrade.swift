@@ -38,6 +38,7 @@ extension BookkeepingSetup {
         try connection.set("format", to: .integer(Bookkeeping.format))
         for row in rows { try store.save(row) }
         try keepLegacyConflicts()
+        try conflictLog.upgrade()
         notify("the bookkeeping was upgraded to format \(Bookkeeping.format), which older versions of mesh cannot open")
     }
 

@@ -1,5 +1,6 @@
 import MeshCore
 
+/// Merging the batches of format 1.
 extension Merger {
     /// Applies the operations of a batch of format 1, as the entries that have the same effect.
     @_optimize(none)

@@ -117,6 +117,9 @@ final class Merger: DatabasePart {
         invariant(!transaction.isDeferred, "remote rows are merged under the write lock")
         if isSnapshot { transaction.hasSnapshot = true }
         let mappings = try mappings(for: changes)
+        for (id, mapping) in mappings where !isSnapshot && changes.tables[id]?.presence == .dropped {
+            transaction.tablesUnsharedBySenders.insert(mapping.table.id)
+        }
         // A sender that lacks compacted batches may still have rows that were deleted and freed here.
         let freed = try context.covers(batchLog.compactedBatches()) ? nil : try tombstones.freed
         // The projection has to see the new rows whose parents may have been deleted concurrently.
@@ -242,7 +245,7 @@ extension Merger {
     /// Sends the rows again that the author has forgotten.
     ///
     /// Its version vector covers those batches, so it would never ask for them.
-    func resendRows(forgottenBy batch: Batch) throws(TablesError) {
+    private func resendRows(forgottenBy batch: Batch) throws(TablesError) {
         notify("\(batch.author) was set back without noticing; sending its earlier changes again. Run --verify")
         let after = WriteVersion(stamp: batch.previous, author: batch.author).values
         // A forgotten batch may also arrive after the one that has taken its place.

@@ -27,6 +27,10 @@ final class ParkedRows: DatabasePart {
         try connection.all("SELECT k FROM mesh_parked WHERE t = ?", [table.sqlID]).map { EncodedKey($0[0]) }
     }
 
+    func contains(_ row: Row) throws(TablesError) -> Bool {
+        try connection.hasRows("SELECT 1 FROM mesh_parked WHERE t = ? AND k = ?", [row.table.sqlID, row.id.value])
+    }
+
     func reasons(in table: Table) throws(TablesError) -> [EncodedKey: String] {
         let found = try connection.all("SELECT k, reason FROM mesh_parked WHERE t = ?", [table.sqlID])
         return Dictionary(found.map { (EncodedKey($0[0]), $0[1].string ?? "") }) { first, _ in first }
@@ -42,7 +46,7 @@ final class ParkedRows: DatabasePart {
     }
 
     /// The end of the reason for parking a row whose unique value another row has.
-    package static let exclusionSuffix: String = " excludes it"
+    static let exclusionSuffix: String = " excludes it"
 
     static func exclusion(by key: [SQLValue]) -> String { "the row \(key.listed)\(exclusionSuffix)" }
 

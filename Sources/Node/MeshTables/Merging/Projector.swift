@@ -156,7 +156,7 @@ extension Projector {
     /// - Parameter writers: The writers of the tables with changed rows, parents first.
     /// - Returns: These writers, and those of further tables in which children were parked.
     @_optimize(none)
-    func resolveConflicts(_ writers: [TableWriter]) throws(TablesError) -> [TableWriter] {
+    private func resolveConflicts(_ writers: [TableWriter]) throws(TablesError) -> [TableWriter] {
         // The outcome is found without triggers and undone, so that the triggers only see what really changes.
         try connection.run("SAVEPOINT mesh_trial")
         for writer in writers { try writer.decide() }

@@ -34,7 +34,8 @@ final class Receiver: DatabasePart {
     /// - Parameters:
     ///   - all: The batches that have arrived together with these.
     ///   - refusesLongJoins: Whether to throw ``TablesError/interrupted`` if one joins two long columns or tables.
-    func applyAtOnce(_ batches: [Batch], among all: [Batch], refusesLongJoins: Bool = false) throws(TablesError) {
+    private func applyAtOnce(_ batches: [Batch], among all: [Batch], refusesLongJoins: Bool = false) throws(TablesError)
+    {
         var peer = SyncProgress()
         for batch in batches { peer[batch.author] = max(peer[batch.author], batch.stamp) }
         if transaction.progress.covers(peer) {
@@ -54,7 +55,7 @@ final class Receiver: DatabasePart {
     }
 
     /// Applies batches in transactions of limited size.
-    func applyInSlices(_ batches: [Batch]) throws(TablesError) {
+    private func applyInSlices(_ batches: [Batch]) throws(TablesError) {
         var (pace, rest) = (file.pace, batches[...])
         while let first = rest.first {
             if try isLongBatch(first), try beginMerge(of: first, among: batches) {
@@ -118,8 +119,8 @@ final class Receiver: DatabasePart {
         }
     }
 
-    /// Stores a snapshot for ``finishMerge()``, or returns false if it is short or not the first.
-    func beginMerge(of snapshot: Snapshot, _ bytes: Bytes) throws(TablesError) -> Bool {
+    /// Stores a snapshot for ``LongMerge/finishMerge()``, or returns false if it is short or not the first.
+    private func beginMerge(of snapshot: Snapshot, _ bytes: Bytes) throws(TablesError) -> Bool {
         guard file.worksInSlices, !snapshot.isLegacy, try hasManyRows(snapshot.changes, \.isAlive) else { return false }
         let long = try longValues.storeParts(of: bytes)
         return try transactions.withTransaction(peer: snapshot.progress) { () throws(TablesError) in
@@ -134,7 +135,7 @@ final class Receiver: DatabasePart {
     }
 
     /// Whether the rows exceed one slice; it validates them, because a stored malformed one would block the file.
-    func hasManyRows(_ changes: Changes, _ isEarly: (Changes.Change) -> Bool) throws(TablesError) -> Bool {
+    private func hasManyRows(_ changes: Changes, _ isEarly: (Changes.Change) -> Bool) throws(TablesError) -> Bool {
         var weight = 0
         try changes.forEachRow { if isEarly($0) { weight += $0.weight } }
         return weight > file.pace.rowCount
@@ -168,7 +169,7 @@ extension Receiver {
     }
 
     /// Returns `nil` if the whole snapshot should be merged.
-    func missedChanges(in snapshot: Snapshot) throws(TablesError) -> MissedChanges? {
+    private func missedChanges(in snapshot: Snapshot) throws(TablesError) -> MissedChanges? {
         guard file.worksInSlices, !snapshot.isLegacy, try hasManyRows(snapshot.changes, { _ in true }) else {
             return nil
         }

@@ -26,7 +26,7 @@ final class Snapshots: DatabasePart {
 
     func snapshot(of tables: [Table], _ furtherRows: [Row] = []) throws(TablesError) -> Bytes {
         var header = WireWriter()
-        header.byte(Snapshot.version)
+        header.byte(Batch.version)
         transaction.progress.encode(into: &header)
         try tombstones.compactionState.encode(into: &header)
         var changes = ChangeWriter()

@@ -215,9 +215,7 @@ final class TableWriter: DatabasePart {
                     // The row was deleted without a note, and another may be about to take its key.
                     row.shownKey = nil
                     if table.isAppendOnly { return try place(try self.target(of: row)) }
-                    let values = try store.values(of: row.state, table)
-                    try conflictLog.recordLostRow(values, row)
-                    try conflictLog.recordLosers(of: row, in: values)
+                    try conflictLog.recordLoss(of: row)
                     try editor.write(row.state.deletion(), to: row)
                     try store.save(row)
                     return nil

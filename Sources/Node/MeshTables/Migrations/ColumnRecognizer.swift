@@ -136,7 +136,9 @@ final class ColumnRecognizer: DatabasePart {
 extension ColumnRecognizer {
     /// Corrects the IDs that were matched by name.
     @_optimize(none)
-    func followMovedValues(in table: Table, _ definition: TableDefinition, _ ids: inout [Int?], _ sample: [SampledRow])
+    private func followMovedValues(
+        in table: Table, _ definition: TableDefinition, _ ids: inout [Int?], _ sample: [SampledRow]
+    )
         throws(TablesError)
     {
         let awaited = table.columns.filter { $0.presence == .awaited }.map { $0.names.folded }

@@ -248,7 +248,7 @@ extension MigrationFollower {
     ///
     /// - Parameter isKnown: Whether a peer has run the same migration, and its column was joined with the dropped one.
     @_optimize(none)
-    func isReplacement(_ id: Int, in table: Table, isKnown: Bool = false) throws(TablesError) -> Bool {
+    private func isReplacement(_ id: Int, in table: Table, isKnown: Bool = false) throws(TablesError) -> Bool {
         let (added, now) = (table.records[id].addTime, HybridLogicalClock.Stamp(wall: clock.wallClock()))
         guard added > .zero,
             now.milliseconds < added.milliseconds + Self.replacementTime
@@ -263,7 +263,7 @@ extension MigrationFollower {
 
     /// Joins the columns that were renamed to make room for their replacement, and have just been dropped.
     @_optimize(none)
-    func joinReplacedColumns(after migration: Migration, in table: Table) throws(TablesError) {
+    private func joinReplacedColumns(after migration: Migration, in table: Table) throws(TablesError) {
         for dropped in migration.droppedColumns where table.columns[dropped].presence == .dropped {
             guard let id = table.columns[dropped].names.former.lazy.compactMap(table.description.column).first,
                 migration.newColumns[id] == nil, !table.key.contains(id), try isReplacement(id, in: table)
@@ -290,7 +290,7 @@ extension MigrationFollower {
 extension MigrationFollower {
     /// Returns the IDs of the tables that have at most gained nullable columns; none unless that explains everything.
     @_optimize(none)
-    func extendedTables(_ definitions: [(Table, TableDefinition?)], _ triggers: [Connection.Trigger])
+    private func extendedTables(_ definitions: [(Table, TableDefinition?)], _ triggers: [Connection.Trigger])
         throws(TablesError) -> Set<Int64>
     {
         var (ids, columnCount): (Set<Int64>, Int) = ([], 0)
@@ -316,11 +316,13 @@ extension MigrationFollower {
 
     private func nullsSetting(of table: Table) -> String { "unstored nulls \(table.id)" }
 
-    func noteUnstoredNulls(of table: Table) throws(TablesError) { try connection.set(nullsSetting(of: table), to: 1) }
+    private func noteUnstoredNulls(of table: Table) throws(TablesError) {
+        try connection.set(nullsSetting(of: table), to: 1)
+    }
 
     /// Shares those NULLs before a migration that reads every row anyway, and may give the column a default.
     @_optimize(none)
-    func storeNulls(of table: Table) throws(TablesError) {
+    private func storeNulls(of table: Table) throws(TablesError) {
         guard try connection.remove(nullsSetting(of: table)) else { return }
         let columns = table.presentColumns.filter { !table.key.contains($0) }
         // The noted writes of these cells come later, but have the times of their notes.

@@ -296,7 +296,7 @@ extension TableRecognizer {
     /// Returns the former names under which a table may be found again, the latest first.
     ///
     /// A table that has existed beside it, as a kept original does, has outdated rows. Only a rival may yet replace it.
-    func namesToReturnTo(of table: Table) throws(TablesError) -> [String] {
+    private func namesToReturnTo(of table: Table) throws(TablesError) -> [String] {
         let known = try connection.strings("SELECT value FROM json_each(?)", [try connection.setting("tables")])
         let others = Set(known.map { $0.folded }).subtracting(try catalog.namesBeforeRenames(of: table))
         return table.description.names.former.reversed().filter { !others.contains($0) }

@@ -48,6 +48,7 @@ final class BackupReverter: DatabasePart {
         }
         let targets = shared.filter { !$0.isAppendOnly }
         for table in targets { try checkColumns(of: table, in: backup.file.connection) }
+        backup.renumberer.keepsOrder = false
         try backup.reverter.takeNumbers(try connection.all("SELECT origin, number FROM mesh_numbers"))
         try vacateReusedIDs(of: targets, in: backup)
         var result = Reversion(skipped: shared.filter { $0.isAppendOnly }.map { $0.name })

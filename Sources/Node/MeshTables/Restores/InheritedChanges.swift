@@ -184,8 +184,8 @@ final class InheritedChanges: DatabasePart {
     private func forget(_ inherited: InheritedRow, _ name: String) throws(TablesError) {
         try connection.remove(name)
         guard inherited.listingDay > 0 else { return }
-        try connection.run(
-            "DELETE FROM mesh_conflicts WHERE t = ? AND k = ? AND c = ?",
+        try conflictLog.remove(
+            where: "t = ? AND k = ? AND c = ?",
             [.integer(inherited.table), inherited.id.value, SQLValue(Self.explanation)])
     }
 
@@ -227,7 +227,7 @@ final class InheritedChanges: DatabasePart {
     /// Writes a value over all others of its cell.
     private func rewrite(_ entry: Entry, in row: Row) throws(TablesError) {
         var entry = entry
-        (entry.version, entry.rank) = (clock.version(), .write)
+        (entry.version, entry.rank, entry.intent) = (clock.version(), .write, .update)
         let seen = row.state[entry.column].filter {
             $0.kind == .value && $0.isLive && $0.version.author != clock.author
         }

@@ -44,7 +44,7 @@ final class Catalog: DatabasePart {
             version == loadedSchema?.version ? try connection.setting("revision") == loadedSchema?.revision : false
         if !isLoaded {
             loadedSchema = nil
-            guard try connection.hasAllBookkeeping,
+            guard try connection.hasAllBookkeeping, try connection.setting(ConflictLog.counterSetting) != .null,
                 try connection.setting("schema") == SQLValue(unsigned: connection.schemaDigest())
             else { return false }
             try readTables()
@@ -67,6 +67,26 @@ final class Catalog: DatabasePart {
         }
     }
 
+    /// Digests of the last 64 schemas: of the names of all the application's tables and columns, shared or not.
+    var schemaHistory: [UInt64] {
+        get throws(TablesError) {
+            try connection.setting("schemas").string?.split(separator: " ").compactMap { UInt64($0) } ?? []
+        }
+    }
+
+    @_optimize(none)
+    private func recordSchema() throws(TablesError) {
+        guard tables.contains(where: { $0.layout != nil }) else { return }
+        let query = """
+            SELECT lower(s.name), lower(c.name) FROM sqlite_schema AS s, pragma_table_info(s.name, 'main') AS c
+            WHERE s.type = 'table' AND s.rootpage > 0 AND s.name NOT GLOB 'sqlite_*' ORDER BY 1, 2
+            """
+        let names = try connection.all(query).filter { !Bookkeeping.hasTable($0[0].string ?? "") }.flatMap { $0 }
+        let digest = (names + [.integer(try connection.integer("PRAGMA application_id"))]).digest
+        let history = try schemaHistory.filter { $0 != digest }.suffix(63) + [digest]
+        try connection.set("schemas", to: SQLValue(history.map { "\($0)" }.joined(separator: " ")))
+    }
+
     @_optimize(none)
     func saveTables() throws(TablesError) {
         var isChanged = false
@@ -80,6 +100,7 @@ final class Catalog: DatabasePart {
                 [table.sqlID, SQLValue(table.name), .blob(bytes)])
         }
         guard isChanged || loadedSchema == nil else { return }
+        if loadedSchema == nil { try recordSchema() }
         let revision = SQLValue.integer(.random(in: .min ... .max))
         try connection.set("revision", to: revision)
         try connection.set("schema", to: SQLValue(unsigned: try connection.schemaDigest()))
@@ -141,7 +162,7 @@ final class Catalog: DatabasePart {
         links = findLinks()
     }
 
-    func findIDSources() {
+    private func findIDSources() {
         for table in tables { if let layout = table.layout { findIDSources(layout) } }
     }
 
@@ -175,7 +196,7 @@ final class Catalog: DatabasePart {
     }
 
     @_optimize(none)
-    func findLinks() -> [TableLink] {
+    private func findLinks() -> [TableLink] {
         foreignKeys.compactMap { key in
             guard let parent = sharedTable(named: key.parent), let child = sharedTable(named: key.child),
                 let parentLayout = parent.writableLayout, let childLayout = child.writableLayout
@@ -201,7 +222,7 @@ final class Catalog: DatabasePart {
         }
     }
 
-    func saveSchemaVersion() throws(TablesError) {
+    private func saveSchemaVersion() throws(TablesError) {
         try connection.set(Self.versionSetting, to: .integer(try otherSchemaChanges))
     }
 

@@ -46,12 +46,14 @@ final class SchemaMatcher: DatabasePart {
     private let batchLog: BatchLog
     private let catalog: Catalog
     private let store: RowStore
+    private let conflictLog: ConflictLog
     private let editor: RowEditor
     private let delayedActions: DelayedActions
     private let tableRecognizer: TableRecognizer
     private let makeCollector: () -> ChangeCollector
 
     init(_ parts: DatabaseParts) {
+        conflictLog = parts.conflictLog
         (file, batchLog, catalog, store) = (parts.file, parts.batchLog, parts.catalog, parts.store)
         (editor, delayedActions, tableRecognizer) = (parts.editor, parts.delayedActions, parts.tableRecognizer)
         makeCollector = parts.makeCollector
@@ -304,6 +306,7 @@ final class SchemaMatcher: DatabasePart {
         let mapping = TableMapping(table: table, columns: table.columns.indices.map { $0 == source ? id : nil })
         let rename = try LateRename(id, of: table, makeCollector())
         table.isBehind = true
+        try conflictLog.moveConflicts(ofColumn: source, to: id, of: table)
         for row in try store.allRows(of: table) where !row.state[source].isEmpty {
             let moved = mapping.local(Array(row.state[source]))
             let correction = try (replacement ?? rename)?.correction(of: id, from: mapping.local(row), to: row) ?? []
@@ -328,7 +331,8 @@ final class SchemaMatcher: DatabasePart {
     func retire(_ table: Table, keepsRows: Bool = false) throws(TablesError) {
         (table.description.presence, table.isShared) = (.retired, false)
         try delayedActions.forgetContextsOfDeletions(in: table)
-        for name in ["parked", "conflicts"] + (keepsRows ? [] : ["rows"]) {
+        try conflictLog.remove(where: "t = ?", [table.sqlID])
+        for name in keepsRows ? ["parked"] : ["parked", "rows"] {
             try connection.run("DELETE FROM mesh_\(name) WHERE t = ?", [table.sqlID])
         }
     }

@@ -107,6 +107,14 @@ extension Connection {
         return zip(layout.key, key).allSatisfy { found[$0] == $1 } ? found : nil
     }
 
+    /// Whether an insertion that does not care about a column would give it this value.
+    ///
+    /// Frameworks such as Django keep their defaults out of the schema, and these are mostly zero or empty.
+    func isDefault(_ value: SQLValue, of field: TableLayout.Field) throws(TablesError) -> Bool {
+        guard value != .null, let sql = field.defaultValue else { return [.null, 0, ""].contains(value) }
+        return try evaluate(default: sql).isEquivalent(to: value)
+    }
+
     /// Evaluates the default value of a column.
     func evaluate(default sql: String?) throws(TablesError) -> SQLValue {
         guard let sql else { return .null }

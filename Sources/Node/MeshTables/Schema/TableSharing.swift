@@ -10,6 +10,7 @@ final class TableSharing: DatabasePart {
     private let catalog: Catalog
     private let idIndex: IDIndex
     private let store: RowStore
+    private let conflictLog: ConflictLog
     private let capture: Capture
     private let tableRecognizer: TableRecognizer
     private let matcher: SchemaMatcher
@@ -19,6 +20,7 @@ final class TableSharing: DatabasePart {
     private let transactions: Transactions
 
     init(_ parts: DatabaseParts) {
+        conflictLog = parts.conflictLog
         (file, longValues, clock, catalog) = (parts.file, parts.longValues, parts.clock, parts.catalog)
         (idIndex, store, capture, tableRecognizer) = (parts.idIndex, parts.store, parts.capture, parts.tableRecognizer)
         (matcher, follower, snapshots, longMerge) = (parts.matcher, parts.follower, parts.snapshots, parts.longMerge)
@@ -32,7 +34,7 @@ final class TableSharing: DatabasePart {
             guard try movedRules(in: tables).isEmpty, try tableRecognizer.confirmedRenames(in: tables).isEmpty else {
                 return true
             }
-            return try !newTables(among: tables).isEmpty
+            return try newTables(among: tables).isEmpty ? !changedUnlistedColumns(in: tables).isEmpty : true
         }
         guard hasWork else { return }
         let waiting = try copyWaitingRows(of: tables)
@@ -67,6 +69,9 @@ final class TableSharing: DatabasePart {
                 (table.isShared, table.isAppendOnly, requests[table.id]) = (true, request.isAppendOnly, request)
             }
             let migrations = try follower.followMigrations(requests: requests)
+            for (table, ids) in try changedUnlistedColumns(in: tables) {
+                try conflictLog.setUnlistedColumns(ids, of: table)
+            }
             if try !capture.postponeFirstShare(migrations) { try capture.collectLocalChanges(after: migrations) }
         }
         if file.worksInSlices { try transactions.flushBookkeeping() }
@@ -97,6 +102,21 @@ final class TableSharing: DatabasePart {
         return rules
     }
 
+    /// Returns the shared tables for which other unlisted columns are requested, with the IDs of those.
+    @_optimize(none)
+    private func changedUnlistedColumns(in requests: [SharedTable]) throws(TablesError) -> [(Table, Set<Int>)] {
+        var changed: [(Table, Set<Int>)] = []
+        for request in requests {
+            guard let table = catalog.sharedTable(named: request.name) else { continue }
+            // The request may be older than the last migration.
+            let ids = request.unlistedColumns.compactMap { name in
+                table.description.column(named: name) ?? table.columns.firstIndex { $0.names.follows(Names(name)) }
+            }
+            if try conflictLog.unlistedColumns(of: table) != Set(ids) { changed.append((table, Set(ids))) }
+        }
+        return changed
+    }
+
     /// Returns the tables that are not shared yet, and throws if another has different rules.
     @_optimize(none)
     private func newTables(among requests: [SharedTable]) throws(TablesError) -> [SharedTable] {
@@ -109,9 +129,10 @@ final class TableSharing: DatabasePart {
                 continue
             }
             // The request may be older than the last migration.
-            let unknown = (request.counters + request.sets + request.merges.keys.sorted()).first { name in
-                !table.columns.contains { $0.presence != .awaited && $0.names.overlaps(Names(name)) }
-            }
+            let unknown = (request.counters + request.sets + request.merges.keys.sorted() + request.unlistedColumns)
+                .first { name in
+                    !table.columns.contains { $0.presence != .awaited && $0.names.overlaps(Names(name)) }
+                }
             if let unknown { throw .noColumn(table: request.name, column: unknown) }
             let hasSameRules = table.presentColumns.allSatisfy { id in
                 let column = table.columns[id]
@@ -144,7 +165,7 @@ extension TableSharing {
 
     /// Returns `nil` if no rows wait for the tables, or if one slice can share them.
     @_optimize(none)
-    func copyWaitingRows(of requests: [SharedTable]) throws(TablesError) -> WaitingRows? {
+    private func copyWaitingRows(of requests: [SharedTable]) throws(TablesError) -> WaitingRows? {
         guard file.worksInSlices else { return nil }
         var waiting = try transactions.withCurrentState { () throws(TablesError) -> WaitingRows? in
             var (found, isAnyLong) = ([Table](), false)
@@ -185,7 +206,7 @@ extension TableSharing {
 
     /// Replaces the stored rows by their snapshot, unless another process has changed them since.
     @_optimize(none)
-    func setAside(_ waiting: WaitingRows) throws(TablesError) {
+    private func setAside(_ waiting: WaitingRows) throws(TablesError) {
         guard transaction.progress.without(clock.author) == waiting.progress.without(clock.author),
             waiting.records.allSatisfy({ catalog.table($0.key)?.encoded == $0.value })
         else { return }

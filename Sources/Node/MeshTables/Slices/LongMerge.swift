@@ -202,7 +202,7 @@ final class LongMerge: DatabasePart {
     /// Returns the rows that were set aside and whose parent the application has deleted without seeing them.
     ///
     /// Peers take that deletion to have seen them, so this database must run the actions of the foreign keys.
-    func missedChildren(among changes: Changes) throws(TablesError) -> [Row.Reference: Row] {
+    private func missedChildren(among changes: Changes) throws(TablesError) -> [Row.Reference: Row] {
         guard try file.hasRowsSetAside else { return [:] }
         var children: [Row.Reference: Row] = [:]
         let mappings = try merger.mappings(for: changes)

@@ -31,14 +31,6 @@ final class LongValueStore: DatabasePart {
 
     init(_ parts: DatabaseParts) { file = parts.file }
 
-    /// Whether an entry of the log has its bytes in parts; an index answers that unless there are any.
-    var hasLongValues: Bool {
-        get throws(TablesError) {
-            guard try connection.hasRows("SELECT 1 FROM mesh_log WHERE author >= '' LIMIT 1") else { return false }
-            return try connection.hasRows("SELECT 1 FROM mesh_log WHERE typeof(batch) = 'text' LIMIT 1")
-        }
-    }
-
     /// Writes each part of a value in a transaction of its own; `nil` if the value is short.
     func storeParts(of bytes: Bytes) throws(TablesError) -> LongValue? {
         guard bytes.count > file.pace.partSize else { return nil }
@@ -127,13 +119,12 @@ final class LongValueStore: DatabasePart {
             }
         }
         guard size > 0 else { return false }
-        try connection.set("format", to: .integer(Bookkeeping.slicedFormat))
         try connection.run("COMMIT")
         file.longestSlice = max(file.longestSlice, weight)
         return true
     }
 
-    /// Like ``takeJournal(hasLostNotes:)``, by a ``RedoLog``; this does nothing if another process is faster.
+    /// Like ``DatabaseFile/takeJournal(hasLostNotes:)``, by a ``RedoLog``, unless another process is faster.
     func moveJournalInSlices() throws(TablesError) {
         func markOfJournal() throws(TablesError) -> UInt64? {
             try file.begin("BEGIN", Transaction())

@@ -80,7 +80,7 @@ final class RedoLog {
             guard try prepare() else { return false }
             try connection.remove(Rehearsal.setting)
             try connection.set(Self.setting, to: name)
-            try connection.set("format", to: .integer(Bookkeeping.slicedFormat))
+            try connection.set("format", to: .integer(Bookkeeping.format))
             try connection.run("COMMIT")
             try finish()
             return true

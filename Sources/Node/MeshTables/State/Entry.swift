@@ -10,7 +10,7 @@ struct Entry: Equatable {
         /// The row was deleted by a database that had seen the author's entries up to this version. `tag` is 1
         /// if the row may be from before the sharing.
         case deletion
-        /// The author gave the row another integer id.
+        /// The author gave the row another integer id. `tag` is 1 if the later rows of the row's author must follow.
         case number
         /// The author wrote `value` to the cell. `tag` is the origin of the row that it refers to, or zero.
         case value
@@ -33,6 +33,18 @@ struct Entry: Equatable {
         static func < (left: Rank, right: Rank) -> Bool { left.rawValue < right.rawValue }
     }
 
+    /// How an application has written a value; of two concurrent writes, the higher intent wins regardless of time.
+    enum Intent: UInt8, Comparable {
+        /// The value came with the insertion of its row.
+        case insertion
+        /// The value is no default, and its row was both inserted and updated since the last capture.
+        case insertionOrUpdate
+        /// An update wrote the value. All entries of earlier formats, and all that are no values, count as such.
+        case update
+
+        static func < (left: Intent, right: Intent) -> Bool { left.rawValue < right.rawValue }
+    }
+
     /// The column of the entries that concern the whole row.
     static let wholeRow: Int = -1
     /// The value of a deletion whose row was only a copy of another, which takes its place in the table.
@@ -49,6 +61,7 @@ struct Entry: Equatable {
     var tag: UInt64 = 0
     var value: SQLValue = .null
     var provenance: Provenance = Provenance()
+    var intent: Intent = .update
 
     /// Whether the entry only counts while the insertion that `tag` identifies does.
     var belongsToInsertion: Bool { kind == .count || kind == .element }
@@ -57,7 +70,9 @@ struct Entry: Equatable {
     var overwritten: Entry {
         var entry = self
         entry.isLive = false
-        if kind == .value { (entry.value, entry.tag, entry.provenance) = (.null, 0, Provenance()) }
+        if kind == .value {
+            (entry.value, entry.tag, entry.provenance, entry.intent) = (.null, 0, Provenance(), .update)
+        }
         return entry
     }
 
@@ -78,13 +93,14 @@ struct Entry: Equatable {
         if version.stamp != other.version.stamp { return version.stamp > other.version.stamp }
         if isLive != other.isLive { return !isLive }
         if rank != other.rank { return rank > other.rank }
+        if intent != other.intent { return intent > other.intent }
         if provenance != other.provenance {
             return (provenance.source, provenance.seen) > (other.provenance.source, other.provenance.seen)
         }
         return tag != other.tag ? tag > other.tag : other.value.precedes(value)
     }
 
-    /// Whether this entry wins against a concurrent one.
+    /// Whether this entry wins against a concurrent one of the same intent.
     ///
     /// The later of two writes wins. Of two values that nobody wrote deliberately the earlier wins, so that a database
     /// that joins or migrates late changes nothing for the others.
@@ -122,8 +138,10 @@ extension [Entry] {
         first?.kind == .insertion && indices.allSatisfy { self[$0].isLive && self[$0].version == self[0].version }
     }
 
+    /// Column 0, which no value has, announces the intent of this value and the following ones.
     func encodeEntries(into writer: inout WireWriter) {
         writer.number(count)
+        var intent = Entry.Intent.update
         for index in indices {
             let entry = self[index]
             let hasSameVersion = index > 0 && self[index - 1].version == entry.version
@@ -137,6 +155,11 @@ extension [Entry] {
             if hasSameVersion { header |= 0x40 }
             if entry.tag != 0 { header |= 0x80 }
             writer.byte(header)
+            if entry.kind == .value, entry.intent != intent {
+                intent = entry.intent
+                writer.number(0)
+                writer.byte(intent.rawValue)
+            }
             writer.number(entry.column + 1)
             if !hasSameVersion { entry.version.encode(into: &writer) }
             if entry.tag != 0 { writer.number(entry.tag) }
@@ -150,12 +173,18 @@ extension [Entry] {
         self.init()
         let count = try reader.count(each: 2, limit: Int(Int32.max))
         reserveCapacity(count)
-        var version = WriteVersion.none
+        var (version, intent) = (WriteVersion.none, Entry.Intent.update)
         for _ in 0..<count {
             let header = try reader.byte()
             let isRepeated = header & 7 == Self.repeatedValue
             let isDerived = header & 7 == Self.derivedValue
-            let column = try reader.number()
+            var column = try reader.number()
+            if column == 0, isRepeated || isDerived || header & 7 == Entry.Kind.value.rawValue {
+                guard let next = Entry.Intent(rawValue: try reader.byte()) else {
+                    throw .invalid("the intent of a value")
+                }
+                (intent, column) = (next, try reader.number())
+            }
             guard let kind = isRepeated || isDerived ? .value : Entry.Kind(rawValue: header & 7),
                 let rank = Entry.Rank(rawValue: header >> 3 & 3), column <= columnCount,
                 (column == 0) == (kind.rawValue < Entry.Kind.value.rawValue)
@@ -169,7 +198,8 @@ extension [Entry] {
             append(
                 Entry(
                     column: Int(column) - 1, kind: kind, rank: rank, isLive: header & 0x20 != 0, version: version,
-                    tag: tag, value: value, provenance: isDerived ? try Provenance(from: &reader) : Provenance()))
+                    tag: tag, value: value, provenance: isDerived ? try Provenance(from: &reader) : Provenance(),
+                    intent: kind == .value ? intent : .update))
         }
     }
 }

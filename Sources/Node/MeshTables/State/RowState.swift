@@ -41,9 +41,26 @@ struct RowState: Equatable {
             if entry.provenance.seen > .zero, entry.rank < .write, entry.provenance.isOutdated(by: source(of: column)) {
                 continue
             }
-            if best.map({ entry.beats($0) }) ?? true { best = entry }
+            if best.map({ beats(entry, $0) }) ?? true { best = entry }
         }
         return best
+    }
+
+    /// Of two concurrent writes, an update beats an insertion, and otherwise the later one wins.
+    private func beats(_ entry: Entry, _ other: Entry) -> Bool {
+        guard entry.kind == .value, entry.rank == .write, other.rank == .write else { return entry.beats(other) }
+        let (own, theirs) = (intent(of: entry), intent(of: other))
+        return own == theirs ? entry.beats(other) : own > theirs
+    }
+
+    /// An update that is older than all live insertions was made to a deleted row, and has no precedence.
+    ///
+    /// Other databases may have freed it together with that row, and must still agree on the winner.
+    private func intent(of entry: Entry) -> Entry.Intent {
+        let isOfLiveRow = self[Entry.wholeRow].contains {
+            $0.kind == .insertion && $0.isLive && $0.version.stamp <= entry.version.stamp
+        }
+        return isOfLiveRow ? entry.intent : .insertion
     }
 
     /// Returns the latest write to a dropped column from which a value of a cell was computed, or zero.

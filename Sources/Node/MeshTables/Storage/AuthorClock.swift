@@ -57,7 +57,7 @@ final class AuthorClock: DatabasePart {
     ///
     /// Those from the future are left out, or else one wrong clock would put the number of writes in the place of their
     /// time on all machines. A write replaces the values that it has seen whatever their timestamps are.
-    func latestStamp(for author: NodeID, at now: Instant) -> HybridLogicalClock.Stamp {
+    private func latestStamp(for author: NodeID, at now: Instant) -> HybridLogicalClock.Stamp {
         guard Self.isInFuture(transaction.latest, at: now) else { return transaction.latest }
         let plausible = transaction.progress.stamps.values.filter { !Self.isInFuture($0, at: now) }
         return plausible.reduce(transaction.progress[author], max)

@@ -3,9 +3,9 @@ import MeshCore
 /// The tables that this module keeps in the application's file.
 enum Bookkeeping {
     /// The value of `format` in `mesh_state`; format 1 has none.
-    static let format: Int64 = 2
-    /// The value while there is a ``LongValue`` or unfinished work in slices, which format 2 does not have.
-    static let slicedFormat: Int64 = 3
+    static let format: Int64 = 4
+    /// The table in which applications read the conflicts; it is derived from the others, and missing before format 4.
+    static let lostValues: String = "mesh_lost_values"
 
     /// The tables that a ``Journal`` also has.
     static let overlaidTables: String = """
@@ -29,6 +29,10 @@ enum Bookkeeping {
         CREATE TABLE IF NOT EXISTS mesh_numbers (origin INTEGER PRIMARY KEY, number);
         CREATE TABLE IF NOT EXISTS mesh_deleted (hash INTEGER PRIMARY KEY, day);
         CREATE TABLE IF NOT EXISTS mesh_conflicts (n INTEGER PRIMARY KEY, t, k, c, lost BLOB, stamp, author);
+        CREATE INDEX IF NOT EXISTS mesh_conflicts_rows ON mesh_conflicts (t, k);
+        CREATE TABLE IF NOT EXISTS mesh_lost_values (
+            conflict INTEGER, table_name TEXT, row_key, column_name TEXT, lost_value, reason TEXT);
+        CREATE INDEX IF NOT EXISTS mesh_lost_values_conflicts ON mesh_lost_values (conflict);
         """
 
     /// Each table with the columns that it has in every format.
@@ -38,6 +42,8 @@ enum Bookkeeping {
         ("mesh_notes", "t, event, k0"), ("mesh_parked", "t, k, reason"), ("mesh_numbers", "origin, number"),
         ("mesh_deleted", "hash, day"), ("mesh_conflicts", "t, k, c, lost"),
     ]
+
+    static func hasTable(_ name: String) -> Bool { name == lostValues || columns.contains { $0.table == name } }
 
     static let saveRow: String = """
         INSERT INTO mesh_rows (t, k, alias, deleted, state) VALUES (?1, ?2, ?3, ?4, ?5)
@@ -100,10 +106,15 @@ extension Connection {
         var found: Set<String> = []
         for (table, columns) in Bookkeeping.columns where names.contains(table) {
             guard try compilationError("SELECT \(columns) FROM \(table)") == nil else { throw .nameClash(table) }
-            if table == "mesh_state", let format = try setting("format").integer, format > Bookkeeping.slicedFormat {
+            if table == "mesh_state", let format = try setting("format").integer, format > Bookkeeping.format {
                 throw .newerFormat(Int(format))
             }
             found.insert(table)
+        }
+        if names.contains(Bookkeeping.lostValues),
+            try compilationError("SELECT lost_value FROM mesh_lost_values") != nil
+        {
+            throw .nameClash(Bookkeeping.lostValues)
         }
         return found
     }

@@ -5,14 +5,14 @@ import MeshCore
 /// Afterwards all of them exist in the current format. What a dropped table held is derived again where possible.
 final class BookkeepingSetup: DatabasePart {
     let file: DatabaseFile
-    private let longValues: LongValueStore
     let catalog: Catalog
     let store: RowStore
+    let conflictLog: ConflictLog
     private let renumberer: Renumberer
 
     init(_ parts: DatabaseParts) {
-        (file, longValues, catalog, store) = (parts.file, parts.longValues, parts.catalog, parts.store)
-        renumberer = parts.renumberer
+        (file, catalog, store) = (parts.file, parts.catalog, parts.store)
+        (conflictLog, renumberer) = (parts.conflictLog, parts.renumberer)
     }
 
     /// Creates, upgrades or repairs the bookkeeping tables, and reads the records of the shared tables.
@@ -49,15 +49,7 @@ final class BookkeepingSetup: DatabasePart {
         if !missing.isEmpty, !catalog.tables.isEmpty {
             notify("dropped bookkeeping tables were created again: \(missing.joined(separator: ", "))")
         }
+        try conflictLog.upgrade()
         return !found.contains("mesh_notes")
-    }
-
-    /// Records the lowest format that describes the file.
-    func saveFormat() throws(TablesError) {
-        let isSliced =
-            try file.hasUnfinishedMerge || catalog.hasUnsentFills || catalog.hasUnshownRows
-            ? true : longValues.hasLongValues
-        let format = SQLValue.integer(isSliced ? Bookkeeping.slicedFormat : Bookkeeping.format)
-        if try connection.setting("format") != format { try connection.set("format", to: format) }
     }
 }

@@ -47,9 +47,6 @@ final class Compactor: DatabasePart {
                     "UPDATE mesh_authors SET forgotten = ?1 WHERE author = ?2 AND forgotten < ?1", values)
             }
             guard part == nil, try hasFreeableRows else { return part != nil }
-            for id in try conflictLog.readConflicts().resolved {
-                try connection.run("DELETE FROM mesh_conflicts WHERE n = ?", [id])
-            }
             try tombstones.freeDeletedRows()
             return try hasFreeableRows
         }
@@ -150,7 +147,7 @@ extension Compactor {
             row[shown: column] = .none
             try store.save(row)
         }
-        try connection.run("DELETE FROM mesh_conflicts WHERE t = ? AND c = ?", [table.sqlID, SQLValue(column)])
+        try conflictLog.remove(where: "t = ? AND c = ?", [table.sqlID, SQLValue(column)])
         return rows.last?.id
     }
 }

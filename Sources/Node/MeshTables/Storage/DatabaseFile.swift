@@ -6,6 +6,8 @@ import MeshCore
 /// At most one transaction is open, from ``begin(_:_:)`` to ``end()``, and it holds the journal's lock. A *deferred*
 /// transaction only reads the file, and writes its bookkeeping to the journal. This type knows nothing about rows.
 final class DatabaseFile {
+    private static let noticeLimit: Int = 1_000
+
     // Only a `Rehearsal` replaces these four, and for its duration.
     var connection: Connection
     var hooks: ConnectionHooks
@@ -20,6 +22,7 @@ final class DatabaseFile {
     var longestSlice: Int = 0
     /// The current transaction, or the last one.
     var transaction: Transaction = Transaction() { didSet { transactionDidChange() } }
+    /// Lets the other parts discard what they keep for one transaction.
     var transactionDidChange: () -> Void = {}
     private var notices: [String] = []
 
@@ -54,8 +57,6 @@ final class DatabaseFile {
         transaction.notices = []
     }
 
-    private static let noticeLimit: Int = 1_000
-
     /// Records an event for ``takeNotices()``, unless the transaction is rolled back.
     func notify(_ text: @autoclosure () -> String) {
         if transaction.notices.count < Self.noticeLimit - 1 {
@@ -71,6 +72,7 @@ final class DatabaseFile {
         return notices
     }
 
+    /// Returns a setting that a deferred transaction may have written to the journal.
     func setting(_ name: String) throws(TablesError) -> SQLValue {
         if let value = try overlay?.setting(name), value != .null { return value }
         return try connection.setting(name)
@@ -142,7 +144,7 @@ extension DatabaseFile {
     /// The connection to which bookkeeping is written.
     var bookkeeping: Connection { transaction.isDeferred ? journal?.connection ?? connection : connection }
 
-    /// Whether bookkeeping waits for ``flushBookkeeping()``, as of the last transaction.
+    /// Whether bookkeeping waits for ``Transactions/flushBookkeeping()``, as of the last transaction.
     var hasDeferredBookkeeping: Bool { overlay != nil }
 
     func lockJournal(creates: Bool) throws(TablesError) {

@@ -230,13 +230,13 @@ final class RowStore: DatabasePart {
         file.sidecar.database.isEmpty ? false : try hasMoreRows(table, than: file.pace.rowCount)
     }
 
-    func hasMoreRows(_ table: Table, than count: Int) throws(TablesError) -> Bool {
+    private func hasMoreRows(_ table: Table, than count: Int) throws(TablesError) -> Bool {
         let query = "SELECT 1 FROM mesh_rows WHERE t = ? LIMIT 1 OFFSET ?"
         return try connection.hasRows(query, [table.sqlID, SQLValue(count)])
     }
 
     /// Like ``expectRows(_:)``, before all rows of a table are read, stored, and compared with what it shows.
-    func expectAllRows(of table: Table) throws(TablesError) {
+    private func expectAllRows(of table: Table) throws(TablesError) {
         guard transaction.rowLimit != nil || transaction.refusesLongJoins,
             try hasMoreRows(table, than: file.pace.rowLimit / 3)
         else { return }
@@ -274,7 +274,7 @@ extension RowStore {
         batchLog.announce(table)
     }
 
-    func applyFills(to row: Row) throws(TablesError) {
+    private func applyFills(to row: Row) throws(TablesError) {
         for fill in row.table.fills where row.shownKey != nil && row[shown: fill.entry.column] == .none {
             if let entry = try fill.entry(for: row, in: self) { row.state.join([entry]) }
             row[shown: fill.entry.column] = .some(fill.shown)
@@ -314,7 +314,7 @@ extension RowStore {
         if table.wasCaptured { try connection.set(waitingPrefix(of: table) + "column \(column)", to: 1) }
     }
 
-    func listIfWaiting(_ row: Row) throws(TablesError) {
+    private func listIfWaiting(_ row: Row) throws(TablesError) {
         let table = row.table
         guard table.wasCaptured else { return }
         for entry in row.state.entries

@@ -150,7 +150,7 @@ extension Tombstones {
             [SQLValue("\(Self.lateChildPrefix)\(hash)"), .integer(clock.today)])
     }
 
-    func forgetLateChildren(before day: Int64) throws(TablesError) {
+    private func forgetLateChildren(before day: Int64) throws(TablesError) {
         try connection.run(
             "DELETE FROM mesh_state WHERE name GLOB '\(Self.lateChildPrefix)*' AND value < ?", [.integer(day)])
     }

@@ -25,6 +25,8 @@ final class Transaction {
     var touchedTables: Set<Int64> = []
     /// Whether the remote changes include a snapshot.
     var hasSnapshot: Bool = false
+    /// The IDs of the tables that the author of one of the remote batches does not share.
+    var tablesUnsharedBySenders: Set<Int64> = []
     /// The references that the deletions in a snapshot had not seen, although its version vector includes them.
     var lateChildren: Set<UInt64> = []
 

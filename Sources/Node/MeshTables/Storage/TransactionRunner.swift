@@ -17,6 +17,7 @@ final class TransactionRunner: DatabasePart {
     private let batchLog: BatchLog
     let catalog: Catalog
     private let idIndex: IDIndex
+    private let conflictLog: ConflictLog
     private let store: RowStore
     private let restores: InheritedChanges
     let installer: TriggerInstaller
@@ -30,7 +31,7 @@ final class TransactionRunner: DatabasePart {
     let setup: BookkeepingSetup
 
     init(_ parts: DatabaseParts) {
-        idIndex = parts.idIndex
+        (idIndex, conflictLog) = (parts.idIndex, parts.conflictLog)
         (file, longValues, clock, batchLog) = (parts.file, parts.longValues, parts.clock, parts.batchLog)
         (catalog, store, restores, installer) = (parts.catalog, parts.store, parts.restores, parts.installer)
         (scanner, capture, unshownRows, projector) = (parts.scanner, parts.capture, parts.unshownRows, parts.projector)
@@ -67,7 +68,7 @@ final class TransactionRunner: DatabasePart {
     }
 
     /// Collects local changes without the write lock, and returns whether there were any that allow it.
-    func collectIntoJournal(peer: SyncProgress) throws(TablesError) -> Bool {
+    private func collectIntoJournal(peer: SyncProgress) throws(TablesError) -> Bool {
         let before = try file.journal?.connection.setting("note")
         try withReadTransaction(peer: peer) {}
         return try file.journal?.connection.setting("note") != before
@@ -98,8 +99,9 @@ final class TransactionRunner: DatabasePart {
         invariant(store.changedRows.isEmpty, "a transaction saves all the rows that it has changed")
         invariant(!idIndex.hasPendingIDs || transaction.needsLock, "references follow a new id in its transaction")
         try store.saveRowCounts()
+        // Names may have changed if the records are no longer the loaded ones.
+        try conflictLog.finishTransaction(exportsAll: catalog.loadedSchema == nil)
         try catalog.saveTables()
-        try setup.saveFormat()
         return result
     }
 
@@ -113,7 +115,10 @@ final class TransactionRunner: DatabasePart {
         if !isLoaded || keepsScans, !transaction.isRehearsal { try scanner.allowScans() }
         let hasLostNotes = isLoaded ? false : try setup.prepareBookkeeping()
         try connection.run("DELETE FROM mesh_state WHERE name IN ('\(RedoLog.setting)', '\(Rehearsal.setting)')")
-        if hasRedoLog { transaction.touchedTables.formUnion(catalog.tables.map { $0.id }) }
+        if hasRedoLog {
+            transaction.touchedTables.formUnion(catalog.tables.map { $0.id })
+            conflictLog.exportAllLater()
+        }
         try file.takeJournal(hasLostNotes: hasLostNotes)
         try unshownRows.loadUnshownTables()
         try batchLog.loadProgress()
@@ -193,7 +198,7 @@ extension TransactionRunner {
     /// An application that writes faster than Mesh can follow would cause detours forever; a migration needs three.
     private static let detourLimit: Int = 8
 
-    /// Like ``withTransaction(peer:isRepeatable:_:)``, also in the middle of other work in slices.
+    /// Like ``Transactions/withTransaction(peer:isRepeatable:_:)``, also in the middle of other work in slices.
     func withSlice<Result>(
         peer: SyncProgress = SyncProgress(), isRepeatable: Bool = false, _ body: () throws(TablesError) -> Result
     ) throws(TablesError) -> Result {

@@ -152,8 +152,8 @@ import Testing
     @Test(arguments: [("NOCASE", "Tea"), ("RTRIM", "tea ")])
     func `Deleting a row deletes and lists a parked one with an equal key`(collation: String, key: String) throws {
         let computers = try computersWithEqualKeys(collation, key)
-        let risks = try TableVerdict.all(of: ["t"], in: computers.path("a")).flatMap { $0.risks }
-        #expect(risks.contains { $0.contains("keys that are equal only under \(collation), one is parked") })
+        let warnings = try SchemaReview.warnings(for: ["t"], in: computers.path("a"))
+        #expect(warnings.contains { $0.cause == .keyCollation })
         try computers.run("a", "DELETE FROM t")
         try computers.expect("SELECT count(*) FROM t", "0")
         #expect(try computers["a"].conflicts.map { $0.lost.last } == [2])

@@ -157,7 +157,10 @@ import Testing
             "b",
             "INSERT INTO lines VALUES (1, 'b'); INSERT INTO private VALUES (1, 'b'); INSERT INTO notes VALUES ('n', 1)")
         try computers.expect("SELECT count(*) FROM (SELECT * FROM lines UNION SELECT * FROM private)", "0")
-        #expect(try computers["b"].conflicts.map { $0.lost } == [[1, "b"]])
+        #expect(
+            try computers["b"].conflicts.map { [SQLValue($0.table)] + $0.lost } == [
+                ["private", 1, "b"], ["lines", 1, "b"],
+            ])
         #expect(
             try computers["a"].orphans.map { "\($0)" } == ["notes 'n' refers to a row of orders that does not exist"])
     }

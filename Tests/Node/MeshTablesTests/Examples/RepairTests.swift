@@ -86,7 +86,7 @@ import Testing
 
     @Test func `A file of a newer format is refused`() throws {
         let computers = try Computers("CREATE TABLE t (id PRIMARY KEY)", ["t"])
-        try computers.run("a", "UPDATE mesh_state SET value = 4 WHERE name = 'format'")
-        #expect(throws: TablesError.newerFormat(4)) { try SharedDatabase(computers.path("a")) }
+        try computers.run("a", "UPDATE mesh_state SET value = 5 WHERE name = 'format'")
+        #expect(throws: TablesError.newerFormat(5)) { try SharedDatabase(computers.path("a")) }
     }
 }

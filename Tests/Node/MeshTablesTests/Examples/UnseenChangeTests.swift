@@ -196,7 +196,7 @@ import Testing
     }
 
     @Test func `A row of an unshared table that cannot follow a renumbering is listed`() throws {
-        let pals = "CREATE TABLE pal (x REFERENCES t, y REFERENCES t, CHECK (x < y))"
+        let pals = "CREATE TABLE pal (x REFERENCES t, y REFERENCES t, CHECK (x < 3))"
         let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY, name); \(pals)", ["t"])
         try computers.commit("a", "INSERT INTO t (name) VALUES ('ann')")
         try computers.commit("b", "INSERT INTO t (name) VALUES ('bob'), ('cy'); INSERT INTO pal VALUES (1, 2)")

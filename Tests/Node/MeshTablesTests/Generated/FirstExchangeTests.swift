@@ -97,10 +97,10 @@ struct FirstExchangeTests {
         }
         if isSnapshot { try computers["a"].compact(heldBy: [computers["a"].progress]) }
         try computers.expect("SELECT * FROM t", computers.text("a", "SELECT * FROM t"))
-        let format = "SELECT value FROM mesh_state WHERE name = 'format'"
-        try computers.expect(format, isSnapshot ? "2" : "3")
+        let hasParts = "SELECT count(*) > 0 FROM mesh_log WHERE typeof(batch) = 'text'"
+        try computers.expect(hasParts, isSnapshot ? "0" : "1")
         try computers.compact()
-        try computers.expect(format, "2")
+        try computers.expect(hasParts, "0")
         for name in ["a", "b"] {
             measure(name)
             computers.close(name)

@@ -107,6 +107,7 @@ struct GeneratedSyncTests {
         Damage(sql: "UPDATE child SET total = total - 4", property: .counter),
         Damage(sql: "INSERT INTO local_audit VALUES (1, 'DELETE')", property: .triggerCount, hasSingleWriter: true),
         Damage(sql: "UPDATE parent SET size = 2", property: .repair),
+        Damage(sql: "INSERT INTO mesh_lost_values (conflict) VALUES (1)", property: .lostValues),
         Damage(sql: "DELETE FROM label", property: .parking),
         Damage(sql: "CREATE TABLE t (a PRIMARY KEY, b REFERENCES t); INSERT INTO t VALUES (1, 2)", property: .orphans),
         Damage(sql: "UPDATE child SET parent_id = 9", property: .foreignKeyAction),

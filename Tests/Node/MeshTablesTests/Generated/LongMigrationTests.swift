@@ -201,6 +201,7 @@ private final class LongMigrationRun {
         }
         for name in ["a", "b"] { #expect(try computers[name].captureMissedChanges() == 0) }
         try computers.expect("SELECT count(*) FROM sqlite_schema WHERE sql LIKE '%interim%'", "0")
-        try computers.expect("SELECT value FROM mesh_state WHERE name = 'format'", "2")
+        try computers.expect(
+            "SELECT count(*) FROM mesh_state WHERE name IN ('merging', 'redo') OR name GLOB 'unshown *'", "0")
     }
 }

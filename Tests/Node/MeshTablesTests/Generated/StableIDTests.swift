@@ -10,7 +10,7 @@ struct StableIDTests {
     private static let runCount = ProcessInfo.processInfo.environment["MESH_TABLE_RUNS"].flatMap { UInt64($0) } ?? 30
 
     @Test(arguments: Set(1...runCount).union([32, 36, 64, 104]).sorted())
-    func `An id never comes to name another row`(seed: UInt64) throws {
+    func `An id never comes to name another row, and the rows of each machine keep their order`(seed: UInt64) throws {
         var draws: UInt64 = 0
         func draw(_ count: Int) -> Int {
             draws += 1
@@ -27,6 +27,7 @@ struct StableIDTests {
         for name in names { try computers.add(name, schema, ["t", "child"]) }
         var meanings: [String: Substring] = [:]
         var live: Set<String> = []
+        var inserted: [String: [String]] = [:]
         var story = ""
         func look(at name: String) throws {
             let rows = computers.text(name, "SELECT id, label FROM t")
@@ -49,6 +50,7 @@ struct StableIDTests {
                         + "INSERT INTO child VALUES ('\(label)', last_insert_rowid())"
                 )
                 live.insert(label)
+                inserted[name, default: []].append(label)
             case 3...4 where deletes:
                 let last = computers.text(name, "SELECT label FROM t ORDER BY id DESC LIMIT 1")
                 try computers.commit(name, "PRAGMA foreign_keys = ON; DELETE FROM t WHERE label = '\(last)'")
@@ -79,6 +81,41 @@ struct StableIDTests {
         let query = "SELECT t.label FROM t JOIN child ON parent = id AND child.label = t.label ORDER BY 1"
         try computers.expect(query, live.sorted().joined(separator: " "))
         try computers.expect("SELECT * FROM t", computers.text("a", "SELECT * FROM t"))
+        let byID = computers.text("a", "SELECT label FROM t ORDER BY id").split(separator: " ").map(String.init)
+        for labels in inserted.values {
+            #expect(byID.filter(labels.contains) == labels.filter(live.contains), "\(story)")
+        }
+    }
+
+    @Test(arguments: [false, true]) func `The later rows of a machine follow one that gets a new id`(
+        isSharedFirst: Bool
+    )
+        throws
+    {
+        let computers = try Computers()
+        for (name, labels) in [("a", "('other')"), ("b", "('open'), ('paid'), ('closed')")] {
+            try computers.run(name, "CREATE TABLE t (id INTEGER PRIMARY KEY, label TEXT)")
+            if isSharedFirst { try computers[name].share(["t"]) }
+            try computers.run(name, "INSERT INTO t (label) VALUES \(labels)")
+            try computers[name].share(["t"])
+        }
+        try computers.expect("SELECT label FROM t WHERE label <> 'other' ORDER BY id", "open paid closed")
+    }
+
+    @Test(arguments: [false, true])
+    func `One row on a new machine does not change all ids of a large table`(isSharedFirst: Bool) throws {
+        let computers = try Computers()
+        for (name, count) in [("a", 1_100), ("b", 1)] {
+            let rows =
+                "WITH n(i) AS (SELECT 1 UNION SELECT i + 1 FROM n WHERE i < \(count)) SELECT '\(name)' || i FROM n"
+            try computers.run(name, "CREATE TABLE t (id INTEGER PRIMARY KEY, label)")
+            if isSharedFirst { try computers[name].share(["t"]) }
+            try computers.run(name, "INSERT INTO t (label) \(rows)")
+            try computers[name].share(["t"])
+            if name == "a" { try computers.compact() }
+        }
+        try computers.expect("SELECT label FROM t WHERE label <> 'a' || id ORDER BY label", "a1 b1")
+        #expect(try computers["a"].takeNotices().contains { $0.contains("without the many rows after them") })
     }
 
     @Test(arguments: [false, true]) func `The id of a row that was gone before its capture stays unused`(defers: Bool)

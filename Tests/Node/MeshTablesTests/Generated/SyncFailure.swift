@@ -18,6 +18,7 @@ struct SyncFailure: Error, Equatable, CustomStringConvertible {
         case foreignKeyAction = "a deletion's actions reach the children that were written concurrently"
         case parking = "replicas park the same rows, and only those that violate a constraint"
         case falseConflict = "with one writer, no conflict is listed"
+        case lostValues = "plain SQL finds the listed conflicts"
         case triggerCount = "triggers fire no more often than at the author"
         case repairedDivergence = "verification makes replicas equal that have lost batches"
         case repair = "verification finds nothing unless capture was bypassed"

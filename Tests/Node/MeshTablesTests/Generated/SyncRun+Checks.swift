@@ -23,6 +23,7 @@ extension SyncRun {
             let others = replica.index == 0 ? parked : try parkedRows(at: replica)
             guard others == parked else { throw SyncFailure(.parking, "a parks \(parked), \(replica.name) \(others)") }
             try checkFalseConflicts(at: replica)
+            try checkLostValues(at: replica)
         }
         if parked.isEmpty { try checkForeignKeyActions() } else { marks.insert(.rowParked) }
         if !scenario.hasSingleWriter {
@@ -138,6 +139,27 @@ extension SyncRun {
             })
         else { return }
         throw SyncFailure(.falseConflict, "\(replica.name) lists \(conflict)")
+    }
+
+    /// Checks that plain SQL finds the same conflicts as the library, under the current names.
+    private func checkLostValues(at replica: Replica) throws {
+        let conflicts = try replica.database().conflicts
+        let query = "SELECT conflict, table_name, row_key, column_name, lost_value FROM mesh_lost_values ORDER BY rowid"
+        let rows = Dictionary(grouping: try replica.application().read(query).rows) { $0[0].integer }
+        // A lost reference gets a placeholder when its parent's id is taken, and the table is not written for that.
+        func isPlaceholder(_ value: SQLValue) -> Bool {
+            let number = Double(value.string ?? value.description) ?? 0
+            return (8e15..<9e15).contains(number)
+        }
+        let wrong = conflicts.first { conflict in
+            guard let cells = rows[conflict.id], cells.count == max(1, conflict.lost.count) else { return true }
+            return cells[0][1].string != conflict.table || conflict.key.count == 1 && cells[0][2] != conflict.key[0]
+                || conflict.column != nil && cells[0][3].string != conflict.column
+                || zip(cells, conflict.lost).contains { $0[4] != $1 && !isPlaceholder($0[4]) && !isPlaceholder($1) }
+        }
+        guard wrong != nil || rows.count != conflicts.count else { return }
+        throw SyncFailure(
+            .lostValues, "\(replica.name) lists \(wrong.map { [$0] } ?? conflicts), and SQL finds \(rows)")
     }
 
     private func checkWaitingChanges(at replica: Replica, _ tables: [Int: TableContents]) throws {

@@ -8,7 +8,7 @@ extension SyncRun {
         let (sender, receiver) = (try source.database(), try target.database())
         do {
             let batches = try sender.batches(after: receiver.progress)
-            // Collecting local changes may have listed conflicts, which the next write can resolve.
+            // Collecting local changes may have listed conflicts.
             try recordConflicts(at: source)
             if batches.isEmpty { return try recordConflicts(at: target) }
             for delivery in Self.deliveries(of: batches, faultSeed: faultSeed) {
@@ -121,7 +121,6 @@ extension SyncRun {
         log(nil, "-- capture missed changes")
         for replica in replicas where try replica.database().captureMissedChanges() > 0 {
             marks.insert(.missedChangeFound)
-            tracker.resolveConflicts(at: replica.index)
         }
         try sync()
     }

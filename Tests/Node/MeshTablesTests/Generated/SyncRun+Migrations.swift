@@ -56,6 +56,7 @@ extension SyncRun {
             if !statements.isEmpty {
                 if replica.hasInheritedChanges { tracker.recordUncertainChanges() }
                 replica.hasUnseenMigration = true
+                tracker.resolveConflicts(at: replica.index)
                 if !scenario.hasSingleWriter { tracker.record(from: before, to: after, at: replica.index) }
             }
             // Without its triggers, a renamed table may have to be named again.

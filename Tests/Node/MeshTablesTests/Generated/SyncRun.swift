@@ -193,7 +193,7 @@ final class SyncRun {
         try dropKeptTable(at: replica)
         try shareAgain(at: replica)
         let database = try replica.database()
-        if hasBypassedCapture, try database.captureMissedChanges() > 0 { tracker.resolveConflicts(at: replica.index) }
+        if hasBypassedCapture { try database.captureMissedChanges() }
         _ = try database.progress
         try database.flushBookkeeping()
         try recordConflicts(at: replica)

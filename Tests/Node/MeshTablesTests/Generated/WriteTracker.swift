@@ -17,7 +17,7 @@ struct WriteTracker {
         var mayBeLost: Bool = false
         /// Whether the value may outlive its overwriting, as when a concurrent change of the key has moved it.
         var mayReturn: Bool = false
-        /// Whether a replica has listed the value in a lost row, or as a conflict that it may since have resolved.
+        /// Whether a replica has listed the value before its migration or restore.
         var isListed: Bool = false
         /// Whether a restored backup may bring the value back, provided that it lists this.
         var mayReturnIfListed: Bool = false
@@ -64,7 +64,7 @@ struct WriteTracker {
         writes[value]?.isListed == true || openConflicts.values.contains { $0.contains(value) }
     }
 
-    /// Lets the conflicts that a replica lists disappear, as they may if it writes or is restored.
+    /// Lets the conflicts that a replica lists disappear, as they may if it migrates or is restored.
     mutating func resolveConflicts(at replica: Int) {
         for value in openConflicts[replica] ?? [] { writes[value]?.isListed = true }
     }
@@ -79,7 +79,6 @@ struct WriteTracker {
         from before: Tables, to after: Tables, at replica: Int, changesKeys: Bool = false, isCaptured: Bool = true,
         hasTriggers: Bool = true
     ) {
-        resolveConflicts(at: replica)
         let (old, new) = (uniqueValues(in: before), uniqueValues(in: after))
         for (value, column) in new where writes[value] == nil {
             writes[value] = Write(
@@ -107,10 +106,6 @@ struct WriteTracker {
         for conflict in conflicts {
             if conflict.explanation?.contains("restored") == true { hasListedUncertainty = true }
             if let column = conflict.column.flatMap({ scenario.ids[$0] }) { contestedColumns.insert(column) }
-            // A later insertion on any replica resolves the conflict of a lost row.
-            for value in conflict.lost.compactMap(Self.uniqueValue) where conflict.column == nil {
-                writes[value]?.isListed = true
-            }
             if checksIdentity, let column = conflict.column.flatMap({ scenario.ids[$0] }),
                 scenario.markers.contains(column)
             {
