@@ -22,7 +22,7 @@ extension Option {
             summary: "columns, or unshared tables, whose losing values are not worth listing"),
         Option(
             name: "--name", value: "NAME",
-            summary: "the database's name on all nodes (default: the last one, or the file name without .db)"
+            summary: "the database's name on all nodes (default: the last one, or with --tables the file name)"
         ),
         Option(
             name: "--verify-interval", value: "SECONDS",

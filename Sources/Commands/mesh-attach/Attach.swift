@@ -42,7 +42,7 @@ enum Attach {
         case "--status": return try showStatus(options["--json"] == nil ? .text : .json, options)
         case "--metrics": return try showStatus(.metrics, options)
         case "--verify": return try verify(options)
-        case "--conflicts": try showConflicts(SharedDatabase.deferring(options.path))
+        case "--conflicts": try showConflicts(SharedDatabase.inspecting(options.path))
         case "--dismiss" where options["--dismiss"] == "all": try SharedDatabase(recovered: options.path).dismissAll()
         case "--restore", "--dismiss":
             let database = try SharedDatabase(recovered: options.path)
@@ -105,6 +105,8 @@ enum Attach {
     /// Shares tables, and returns the loop that syncs the database.
     private static func attach(_ tables: [SharedTable], _ options: AttachOptions) throws -> SyncLoop {
         let (verifyInterval, path) = (try options.verifyInterval, options.path)
+        let advice = options.action == nil ? "name some with --tables" : "attach it once without --verify"
+        if tables.isEmpty, SharedDatabase.isUnused(path) { throw UsageError("no table is shared yet: \(advice)") }
         let database = try SharedDatabase.deferring(path)
         database.logProgress()
         // The lock is lost if somebody deletes the sidecar file.
@@ -119,10 +121,7 @@ enum Attach {
         try database.renameFormerJournal()
         // Taking the write lock now spares the application's first commit.
         try database.flushBookkeeping()
-        if try database.sharedTables.isEmpty {
-            let advice = options.action == nil ? "name some with --tables" : "attach it once without --verify"
-            throw UsageError("no table is shared yet: \(advice)")
-        }
+        if try database.sharedTables.isEmpty { throw UsageError("no table is shared yet: \(advice)") }
         try database.join(group)
         if let former, former.name != group.name {
             Console.print("\(path) now syncs as \(group.name), not \(former.name)")
@@ -165,7 +164,7 @@ enum Attach {
             for line in AttachmentStatus.lines(format, failure: "\(error)") { Console.printVerbatim(line) }
             return true
         }
-        let database = try SharedDatabase.deferring(options.path)
+        let database = try SharedDatabase.inspecting(options.path)
         for line in try AttachmentStatus(database, RowCounts(database)).lines(format) { Console.printVerbatim(line) }
         return format == .metrics
     }

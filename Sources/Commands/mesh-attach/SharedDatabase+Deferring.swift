@@ -8,6 +8,11 @@ extension SharedDatabase {
         return database
     }
 
+    /// Opens a database for a report; an empty one stands for a file that was never attached, which must stay as it is.
+    static func inspecting(_ path: String) throws -> SharedDatabase {
+        try isUnused(path) ? SharedDatabase(copyOf: ":memory:") : deferring(path)
+    }
+
     /// Logs every five seconds how far work in slices has got.
     func logProgress() {
         let pause = pace.pause

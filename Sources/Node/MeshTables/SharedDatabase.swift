@@ -82,6 +82,12 @@ public final class SharedDatabase: DatabasePart {
         try self.init(copy, clock: Self.systemTime, randomNumber: { UInt64.random(in: .min ... .max) })
     }
 
+    /// Whether a file is certain to have no bookkeeping, which opening it would add.
+    package static func isUnused(_ path: String) -> Bool {
+        let query: String = "SELECT count(*) FROM sqlite_schema WHERE name GLOB 'mesh_*'"
+        return (try? Connection(path, isReadOnly: true).value(query)) == .integer(0)
+    }
+
     private init(
         _ connection: Connection, lost: LostSidecar? = nil, clock: @escaping () -> Instant,
         randomNumber: @escaping () -> UInt64

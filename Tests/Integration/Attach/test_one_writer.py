@@ -96,6 +96,12 @@ class OneWriterTests(ClusterTest):
         self.assertEqual((self.status("b")["term"], type(self.status("b")["age_seconds"])), (1, int))
         self.assertEqual(os.stat(self.path("b")).st_mode & 0o777, 0o600)
 
+    def test_asking_about_a_database_does_not_change_it(self):
+        self.execute("a", NOTES)
+        for option, status in {"--status": 1, "--metrics": 0, "--conflicts": 0, "--verify": 2}.items():
+            self.command("a", option, status=status)
+        self.assertEqual(self.rows("a", "SELECT name FROM sqlite_schema"), [("notes",)])
+
     def test_the_two_modes_do_not_mix(self):
         self.execute("a", "CREATE TABLE notes (id TEXT PRIMARY KEY NOT NULL)")
         self.assertIn("for several writers", self.command("a", "--writer", "--tables", "notes", status=2))
