@@ -15,7 +15,9 @@ extension Replica {
     /// Whether the outcome of ``takeOver(forcing:at:)`` is still open.
     package var isTakingOver: Bool { attempt != nil }
 
-    /// Asks the writer for its role. With `forcing`, a writer that does not hand it over soon is deposed.
+    /// Asks the writer for its role.
+    ///
+    /// With `forcing`, a writer that does not hand it over soon is deposed.
     package mutating func takeOver(forcing: Bool, at now: Instant) throws(Store.Failure) {
         // Damage must be repaired while another member still decides what is right.
         try rescan(at: now)
@@ -26,7 +28,9 @@ extension Replica {
         ask(question)
     }
 
-    /// Stops asking. A request that is on its way may still be granted.
+    /// Stops asking.
+    ///
+    /// A request that is on its way may still be granted.
     package mutating func cancelTakeOver() { attempt = nil }
 
     mutating func advanceTakeOver(at now: Instant) throws(Store.Failure) {

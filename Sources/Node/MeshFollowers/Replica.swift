@@ -43,7 +43,9 @@ package struct Replica<Store: ReplicaStore> {
     /// The checksum that has caused the last download, which may have brought later commits; `nil` after a new status.
     var fetchedFor: UInt64?
     var attempt: TakeOver?
-    /// See ``ReplicaMessage/Status``. The open questions are answered by the next download that begins.
+    /// See ``ReplicaMessage/Status``.
+    ///
+    /// The open questions are answered by the next download that begins.
     var questions: (own: UInt64, open: [UInt64], answered: [UInt64]) = (0, [], [])
     /// The last status that the peers were sent, and when the next ones are due.
     private var announced: (status: ReplicaMessage.Status, term: Term)?
@@ -77,7 +79,9 @@ package struct Replica<Store: ReplicaStore> {
 
     // MARK: - Steps
 
-    /// Looks for commits, and does whatever is due. Call it many times a second, and after each batch of messages.
+    /// Looks for commits, and does whatever is due.
+    ///
+    /// Call it many times a second, and after each batch of messages.
     package mutating func advance(at now: Instant) throws(Store.Failure) {
         defer { announce(at: now) }
         try refresh(at: now)

@@ -16,7 +16,9 @@ package struct Transfer: Equatable, Sendable {
     package let changesSchema: Bool
 }
 
-/// What the members of a database tell each other. Any message may be lost, repeated or late.
+/// What the members of a database tell each other.
+///
+/// Any message may be lost, repeated or late.
 struct ReplicaMessage: Sendable {
     /// The first byte.
     static var version: UInt8 { 1 }

@@ -1,4 +1,6 @@
-/// The file of a ``Replica``, and its temporary files. It decides nothing.
+/// The file of a ``Replica``, and its temporary files.
+///
+/// It decides nothing.
 ///
 /// All reads are of a *snapshot*: the file at one commit, which only ``readChanges(rescanning:)`` advances.
 package protocol ReplicaStore {
@@ -37,7 +39,9 @@ package protocol ReplicaStore {
 
 /// The size of a file, and the hashes of some of its pages.
 package struct PageChanges: Sendable {
-    /// Pages are numbered from 1. A hash depends on the number too.
+    /// Pages are numbered from 1.
+    ///
+    /// A hash depends on the number too.
     package typealias Page = (number: UInt32, hash: UInt64)
 
     package var pageSize: Int

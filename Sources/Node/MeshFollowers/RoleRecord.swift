@@ -1,6 +1,8 @@
 package import MeshCore
 
-/// What a member remembers across restarts. It cannot be in the database, whose pages are the same everywhere.
+/// What a member remembers across restarts.
+///
+/// It cannot be in the database, whose pages are the same everywhere.
 ///
 /// Invariants: ``isWriter`` implies that ``term`` names ``member``, and that ``hasOwnChanges`` is false.
 package struct RoleRecord: Equatable, Sendable {
@@ -10,7 +12,9 @@ package struct RoleRecord: Equatable, Sendable {
     package internal(set) var database: UInt64 = 0
     package internal(set) var term: Term = Term()
     /// A random number for a series of commits that were all seen to continue each other, by one writer or by several
-    /// in turn. A file loses nothing if it takes later contents of its own lineage.
+    /// in turn.
+    ///
+    /// A file loses nothing if it takes later contents of its own lineage.
     package internal(set) var lineage: UInt64 = 0
     /// Whether the member has begun to write in its term.
     package internal(set) var isWriter: Bool = false

@@ -1,6 +1,8 @@
 import MeshCore
 
-/// A period with one writer. All members adopt the latest term that they hear of.
+/// A period with one writer.
+///
+/// All members adopt the latest term that they hear of.
 package struct Term: Equatable, Sendable {
     /// Keeps a successor from overflowing.
     private static var numberLimit: UInt64 { 1 << 62 }
@@ -9,7 +11,9 @@ package struct Term: Equatable, Sendable {
     package var number: UInt64 = 0
     /// The member that may write.
     package var writer: UInt64 = 0
-    /// A random number that a hand-over keeps and a forced one replaces. Terms with the same one share a history.
+    /// A random number that a hand-over keeps and a forced one replaces.
+    ///
+    /// Terms with the same one share a history.
     package var branch: UInt64 = 0
     /// The checksum of the file with which the writer must begin.
     package var base: UInt64 = 0

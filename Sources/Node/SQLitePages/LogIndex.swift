@@ -111,7 +111,9 @@ import MeshCore
         unsafe slots[slot % slotCount] = UInt16(position)
     }
 
-    /// Makes a commit visible. Readers compare the two copies, and read them in the opposite order.
+    /// Makes a commit visible.
+    ///
+    /// Readers compare the two copies, and read them in the opposite order.
     func publish(_ header: Header) {
         let new: [UInt32] = header.words[..<10] + header.ownChecksum
         for start in [12, 0] {

@@ -55,7 +55,9 @@ import CSQLite
     }
 }
 
-/// A file that SQLite has open. Closing a descriptor of our own would release all of SQLite's locks on it.
+/// A file that SQLite has open.
+///
+/// Closing a descriptor of our own would release all of SQLite's locks on it.
 @safe struct OpenFile {
     fileprivate let owner: PageConnection
     fileprivate let file: UnsafeMutablePointer<sqlite3_file>

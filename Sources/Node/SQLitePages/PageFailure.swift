@@ -4,8 +4,10 @@ import Glibc
 /// Why a database or a file beside it cannot be read or written.
 package struct PageFailure: Error, CustomStringConvertible {
     package let description: String
-    /// Whether the path no longer names the file that is open, so that no retry can succeed. The process must
-    /// then exit without closing the database, which would copy the old log into it and delete the new one.
+    /// Whether the path no longer names the file that is open, so that no retry can succeed.
+    ///
+    /// The process must then exit without closing the database, which would copy the old log into it and delete the new
+    /// one.
     package var isFinal: Bool = false
 
     package init(_ description: String) { self.description = description }

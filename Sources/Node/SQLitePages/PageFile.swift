@@ -125,7 +125,9 @@ final class PageFile {
         return writer
     }
 
-    /// Lets a long log be reset. The snapshot keeps the checkpoints of applications from ever reaching its end.
+    /// Lets a long log be reset.
+    ///
+    /// The snapshot keeps the checkpoints of applications from ever reaching its end.
     func checkpointIfDue() throws(PageFailure) {
         guard let (header, backfillCount) = snapshot, header.frameCount >= Self.checkpointSize,
             backfillCount < header.frameCount

@@ -2,7 +2,9 @@ import Glibc
 import MeshCore
 package import MeshFollowers
 
-/// The SQLite file of a `Replica`. A spool holds the number of each page in four bytes, followed by the page.
+/// The SQLite file of a `Replica`.
+///
+/// A spool holds the number of each page in four bytes, followed by the page.
 package final class SQLiteStore: ReplicaStore {
     /// What follows the database's path in the names of its copies; a number follows each.
     package static let copySuffixes: (permanent: String, previous: String) = ("-mesh-kept-", "-mesh-previous-")

@@ -1,6 +1,8 @@
 import Glibc
 
-/// A temporary file beside the database. It has no name, so that a crash leaves nothing behind.
+/// A temporary file beside the database.
+///
+/// It has no name, so that a crash leaves nothing behind.
 package final class SpoolFile {
     private let path: String
     private let descriptor: Int32
@@ -31,8 +33,8 @@ package final class SpoolFile {
     func read(_ range: Range<Int>) throws(PageFailure) -> [UInt8] {
         var (bytes, done): ([UInt8], Int) = ([UInt8](repeating: 0, count: range.count), 0)
         while done < range.count {
-            let count: Int = unsafe bytes.withUnsafeMutableBytes {
-                unsafe pread(descriptor, $0.baseAddress! + done, range.count - done, range.lowerBound + done)
+            let count: Int = unsafe bytes[done...].withUnsafeMutableBytes {
+                unsafe pread(descriptor, $0.baseAddress, $0.count, range.lowerBound + done)
             }
             guard count > 0 || count < 0 && errno == EINTR else { throw PageFailure(errnoAt: path) }
             done += max(0, count)

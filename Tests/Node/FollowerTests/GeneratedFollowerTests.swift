@@ -13,7 +13,9 @@ struct GeneratedFollowerTests {
     func history(seed: UInt64) throws { try History(seed: seed).run() }
 }
 
-/// Writes, migrations, restarts, partitions and hand-overs. Each transaction adds its number to the table `commits`.
+/// Writes, migrations, restarts, partitions and hand-overs.
+///
+/// Each transaction adds its number to the table `commits`.
 private final class History {
     private static let schemas = [
         "CREATE TABLE T (id INTEGER PRIMARY KEY AUTOINCREMENT, a, b)",

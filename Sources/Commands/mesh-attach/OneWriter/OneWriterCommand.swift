@@ -82,7 +82,9 @@ struct OneWriterCommand {
         return lock
     }
 
-    /// Creates a follower's file unless it exists. If this is root, the folder's owner is probably the application.
+    /// Creates a follower's file unless it exists.
+    ///
+    /// If this is root, the folder's owner is probably the application.
     private func createFile() -> Bool {
         let file: Int32 = unsafe open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard file >= 0 else { return false }

@@ -183,6 +183,8 @@ final class ReplicaLoop {
             } else if replica.record.isSuccessor {
                 "the former writer has stopped writing, but its last changes have not arrived; this becomes the writer "
                     + "when they do, or with --force"
+            } else if error(at: now) != nil {
+                "this is not the writer; try again once this error is resolved:"
             } else if replica.isDamaged {
                 "this file is damaged, so it cannot become the writer before it is repaired; choose another one"
             } else if !replica.record.hasContents {

@@ -29,6 +29,7 @@ final class ConflictResolver: DatabasePart {
             guard let table = try TableDefinition(conflict.table, connection),
                 table.columns.count == conflict.lost.count
             else { throw TablesError.schemaAndRows(table: conflict.table) }
+            try checkParents(of: conflict.lost, in: table)
             let insertion = "INSERT OR ABORT \(TableLayout(table).insertion)"
             try transactions.withApplicationWrite { try connection.run(insertion, conflict.lost) }
             return try dismiss(conflict)
@@ -60,6 +61,7 @@ final class ConflictResolver: DatabasePart {
                 values[layout.key[0]] =
                     layout.choosesIDs ? .null : .integer(try idIndex.highestID(of: shared, layout) &+ 1)
             }
+            if layout.key(of: values) == conflict.key { try checkIsVacant(conflict, in: found) }
             // `OR REPLACE` would delete other rows that have taken one of its unique values.
             let assignments = layout.fields.map { $0.name }.assignments
             try connection.run(
@@ -69,6 +71,35 @@ final class ConflictResolver: DatabasePart {
             try file.noteRestoration(of: layout.counters(in: values), at: layout.key(of: values), in: found)
         }
         try dismiss(conflict)
+    }
+
+    /// Refuses to restore a deleted row over one that was inserted after the conflict, and has not won it.
+    @_optimize(none)
+    private func checkIsVacant(_ conflict: Conflict, in table: Table) throws(TablesError) {
+        guard let record = try conflictLog.records(where: "n = ?", [.integer(conflict.id)]).first,
+            case let row = try store.row(EncodedKey(record.row), of: table), row.state.isAlive,
+            let insertion = row.state.insertion, insertion.rank == .write,
+            insertion.version.stamp > record.version.stamp
+        else { return }
+        throw .heldBack(
+            "the newer row \(conflict.key.listed) of \(conflict.table) to be deleted or given another key; "
+                + "restoring would overwrite it")
+    }
+
+    /// Refuses to restore an unshared row whose reference may name another parent by now.
+    @_optimize(none)
+    private func checkParents(of values: [SQLValue], in table: TableDefinition) throws(TablesError) {
+        let keys: [ForeignKey] = try transactions.withCurrentState { catalog.foreignKeys }
+        for key in keys where key.child == table.name.folded && key.childColumns.count == 1 {
+            guard let parent = try TableDefinition(key.parent, connection), parent.hasRowidKey, !parent.isAutoincrement,
+                key.parentColumns.map({ parent.index(of: $0) }) == parent.key,
+                let id = table.index(of: key.childColumns[0]).map({ values[$0] }),
+                try connection.hasRows("SELECT 1 FROM main.\(quoted(parent.name)) WHERE \(parent.keyCondition)", [id])
+            else { continue }
+            throw .heldBack(
+                "your decision, because SQLite may have given the id \(id) to another row of \(parent.name); insert "
+                    + "the row yourself, and dismiss the conflict")
+        }
     }
 
     /// Inserts a deleted row again whose automatic id another row has taken, or returns false for any other conflict.

@@ -400,6 +400,12 @@ final class ForeignKeyActions: DatabasePart {
         (change.isRenumbering, change.isLocal) = (action.cause.isRenumbering, action.cause.isLocal || shared != nil)
         (change.isParking, change.row) = (action.cause.isParking, action.cause.row)
         if shared == nil, new == nil { try conflictLog.recordCascade(of: action.values, in: child, from: key.parent) }
+        if shared == nil, let reference = action.reference, action.cause.new == nil, !action.cause.isParking {
+            notify(
+                "the unshared row \(action.locator.listed) of \(child.name) now refers to \(reference.listed), because "
+                    + "another computer deleted the row \(action.cause.table.key.map { action.cause.old[$0] }.listed) "
+                    + "of \(key.parent)")
+        }
         guard let shared, let layout = shared.layout else { return change }
         let childKey = layout.key(of: action.values)
         // The statement may have run without the capture triggers.

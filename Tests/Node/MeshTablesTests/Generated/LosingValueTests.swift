@@ -158,6 +158,37 @@ struct LosingValueTests {
         #expect(throws: TablesError.noColumn(table: "t", column: "missing")) { try computers["a"].share([table]) }
     }
 
+    @Test func `Restoring a deleted row does not overwrite a newer one`() throws {
+        let computers = try Computers("CREATE TABLE t (id TEXT PRIMARY KEY, note)", ["t"])
+        try computers.commit("a", "INSERT INTO t VALUES ('u', 'old')")
+        try computers.sync()
+        try computers.commit("a", "UPDATE t SET note = 'edited'")
+        try computers.commit("b", "DELETE FROM t")
+        try computers.sync()
+        try computers.commit("a", "INSERT INTO t VALUES ('u', 'fresh')")
+        let conflict = try #require(try computers["a"].conflicts.first)
+        #expect(throws: TablesError.self) { try computers["a"].restore(conflict) }
+        try computers.expect("SELECT note FROM t", "fresh")
+        try computers.commit("a", "UPDATE t SET id = 'v'")
+        try computers["a"].restore(conflict)
+        try computers.expect("SELECT group_concat(note) FROM (SELECT note FROM t ORDER BY id)", "edited,fresh")
+    }
+
+    @Test func `An unshared row is not restored under a parent that has taken the id of its own`() throws {
+        let computers = try Computers(
+            "CREATE TABLE t (id INTEGER PRIMARY KEY, note); CREATE TABLE local (t REFERENCES t ON DELETE CASCADE)",
+            ["t"])
+        try computers.commit("a", "INSERT INTO t (note) VALUES ('old')")
+        try computers.sync()
+        try computers.commit("b", "INSERT INTO local VALUES (1)")
+        try computers.commit("a", "DELETE FROM t")
+        try computers.sync()
+        try computers.commit("b", "INSERT INTO t (note) VALUES ('unrelated')")
+        let conflict = try #require(try computers["b"].conflicts.first)
+        #expect(throws: TablesError.self) { try computers["b"].restore(conflict) }
+        #expect(computers.text("b", "SELECT count(*) FROM local") == "0")
+    }
+
     @Test(arguments: [false, true]) func `An unshared row that a remote deletion removes can be restored`(
         isUnlisted: Bool
     ) throws {
