@@ -30,10 +30,11 @@ def scenario(seed, files):
     timeline += [f'at {AUDIT}s  run "{APPLICATION} audit" on {host}' for host in hosts]
     role = "$([ $MESH_HOST = n1 ] && echo --writer || echo --follow)"
     attach = f"$MESH_FILES/mesh-attach node app.db --name app {role}"
+    create = f"[ $MESH_HOST != n1 ] || {APPLICATION} create"
     lines = [
         f'scenario "One writer, seed {seed}"\nformat 2\nduration {AUDIT + 2}s\n\ncluster',
         f'nodes {len(hosts)}\n  files "{files}"',
-        f'setup "umask 077; cp -r $MESH_FILES/{len(hosts)}/$MESH_HOST node; [ $MESH_HOST != n1 ] || {APPLICATION} create"',
+        f'setup "umask 077; cp -r $MESH_FILES/{len(hosts)}/$MESH_HOST node; {create}"',
         f'run process "$MESH_FILES/mesh node run node & {attach} & {APPLICATION} run {"force" * forces} && wait"',
     ]
     text = "\n  ".join(lines) + "\n\ndisk\n  torn-writes on\n\ntimeline\n  " + "\n  ".join(timeline) + "\n"
@@ -94,7 +95,8 @@ def main():
         prepare(pathlib.Path(folder), options.build, pathlib.Path(no_packages))
         results = pool.map(partial(run, files=pathlib.Path(folder), out=options.out), seeds)
         for seed, (found, *counts) in zip(seeds, results, strict=True):
-            print(f"seed {seed}: " + (f"FAILED, see {options.out}: {'; '.join(found)}" if found else "held"), flush=True)
+            verdict = f"FAILED, see {options.out}: {'; '.join(found)}" if found else "held"
+            print(f"seed {seed}: {verdict}", flush=True)
             failures, commits, hand_overs = failures + bool(found), commits + counts[0], hand_overs + counts[1]
     print(f"{len(seeds) - failures} held, {failures} failed, with {commits} commits and {hand_overs} hand-overs")
     return 1 if failures or not hand_overs else 0
