@@ -90,7 +90,7 @@ extension ConflictLog {
                 }
                 // Any other write of this database has replaced the winner, which its application saw.
                 let isUnaware =
-                    old?.rank != .write || record.version.author != clock.author && cell.allSatisfy { $0.isLive }
+                    (old?.rank != .write || record.version.author != clock.author) && cell.allSatisfy { $0.isLive }
                 isOver =
                     old?.isLive == true && isReplaced && isUnaware
                     || row.state.winner(.value, column)?.version == record.version

@@ -158,6 +158,13 @@ struct LosingValueTests {
         #expect(throws: TablesError.noColumn(table: "t", column: "missing")) { try computers["a"].share([table]) }
     }
 
+    /// In this seed, a value from before the sharing loses, and its author then replaces the winner.
+    @Test func `A write does not end the conflict of a first value`() {
+        var campaign = SyncCampaign(seeds: 104..<105, folder: SyncRun.temporaryFolder())
+        campaign.run { _ in }
+        #expect(campaign.reports(attemptLimit: 0).isEmpty && campaign.invalidSeeds.isEmpty)
+    }
+
     @Test func `Restoring a deleted row does not overwrite a newer one`() throws {
         let computers = try Computers("CREATE TABLE t (id TEXT PRIMARY KEY, note)", ["t"])
         try computers.commit("a", "INSERT INTO t VALUES ('u', 'old')")
