@@ -92,7 +92,7 @@ extension Replica {
         guard current.receivedCount < transfer.byteCount,
             current.receivedCount >= current.request.offset + count * ReplicaMessage.chunkSize
         else { return }
-        if let patience = attempt?.patience { attempt?.deadline = now + patience }
+        if let timeout = attempt?.timeout { attempt?.deadline = now + timeout }
         let isFast: Bool = now - current.requestedAt < Self.windowTime
         requestMore(chunkCount: isFast ? min(2 * count, ReplicaMessage.windowLimit) : max(2, count / 2), at: now)
     }

@@ -7,7 +7,7 @@ extension Replica {
         /// Once this is answered, little remains to be fetched while nobody can write.
         let question: UInt64
         let forces: Bool
-        let patience: Interval
+        let timeout: Interval
         var deadline: Instant
         var nextRequest: Instant = .zero
     }
@@ -22,9 +22,9 @@ extension Replica {
         // Damage must be repaired while another member still decides what is right.
         try rescan(at: now)
         // Long enough to hear from a writer that runs, or for the longest transaction that applications wait for.
-        let patience: Interval = forcing ? Self.silence : .seconds(30)
+        let timeout: Interval = forcing ? Self.silence : .seconds(30)
         let question: UInt64 = store.randomNumber()
-        attempt = TakeOver(question: question, forces: forcing, patience: patience, deadline: now + patience)
+        attempt = TakeOver(question: question, forces: forcing, timeout: timeout, deadline: now + timeout)
         ask(question)
     }
 

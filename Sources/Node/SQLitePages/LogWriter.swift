@@ -8,7 +8,7 @@ struct LogWriter: ~Copyable {
     static let headerSize: Int = 32
     static let frameHeaderSize: Int = 24
     /// How many milliseconds to wait for a gap between the transactions of an application.
-    private static let patience: Int = 100
+    private static let timeout: Int = 100
 
     private let index: LogIndex
     private let log: OpenFile
@@ -22,7 +22,7 @@ struct LogWriter: ~Copyable {
         var attempts: Int = 0
         while !index.database.lock(LogIndex.writeLock) {
             attempts += 1
-            guard attempts <= Self.patience else { return nil }
+            guard attempts <= Self.timeout else { return nil }
             usleep(1_000)
         }
         self.index = index

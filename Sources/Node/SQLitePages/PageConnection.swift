@@ -3,14 +3,14 @@ import CSQLite
 /// A connection that is used for its locks and its open files, and never reads a table.
 @safe final class PageConnection {
     /// How long to wait for a lock while the file is opened or recovered, in milliseconds; a common busy timeout.
-    private static let patience: Int32 = 5_000
+    private static let timeout: Int32 = 5_000
 
     private var handle: OpaquePointer?
 
     init(_ path: String) throws(PageFailure) {
         try PageFailure.check(unsafe sqlite3_open_v2(path, &handle, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, nil))
         guard unsafe sqlite3_db_readonly(handle, "main") == 0 else { throw PageFailure("the file is not writable") }
-        unsafe sqlite3_busy_timeout(handle, Self.patience)
+        unsafe sqlite3_busy_timeout(handle, Self.timeout)
     }
 
     deinit { unsafe sqlite3_close(handle) }

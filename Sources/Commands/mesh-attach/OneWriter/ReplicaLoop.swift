@@ -11,7 +11,7 @@ final class ReplicaLoop {
     /// The time between two lines about a long transfer, or about the same failure.
     private static let logIntervals: (progress: Interval, failure: Interval) = (.seconds(5), .seconds(60))
     /// How long a verification waits for a member that makes no progress; that of the other mode.
-    private static let patience: Interval = .seconds(30)
+    private static let timeout: Interval = .seconds(30)
 
     private var replica: Replica<SQLiteStore>
     private let name: String
@@ -115,7 +115,7 @@ final class ReplicaLoop {
         guard let last = lastProgress else { return lastProgress = (received, now) }
         guard now - last.time >= Self.logIntervals.progress else { return }
         lastProgress = (received, now)
-        if received > last.received { verification?.deadline = now + Self.patience }
+        if received > last.received { verification?.deadline = now + Self.timeout }
         let line: String = "received \(received >> 20) of \(total >> 20) MiB"
         Console.print(line)
         for client in takingOver + (verification?.clients ?? []) { client.send([line]) }
@@ -163,7 +163,7 @@ final class ReplicaLoop {
         guard verification == nil, !nextVerifiers.isEmpty else { return }
         let clients: [ControlSocket.Client] = exchange(&nextVerifiers, with: [])
         attempt { now throws(PageFailure) in
-            verification = try replica.verify(at: now).map { ($0, SystemClock.now.elapsed + Self.patience, clients) }
+            verification = try replica.verify(at: now).map { ($0, SystemClock.now.elapsed + Self.timeout, clients) }
         }
         if verification == nil { finish(clients, with: [error(at: now) ?? text(of: .changedWithoutCommit)], false) }
     }
