@@ -13,26 +13,11 @@ struct LogRequestTracker: Sendable {
         case command(Bytes)
     }
 
-    private typealias Read = (token: RequestToken, key: Bytes?)
-
     private struct Call: Sendable {
-        enum Work: Sendable {
-            case write(KeyValueStore.Operation, RequestToken)
-            /// Reads that share a read index. Sent one by one, all but the first would wait for a second round.
-            case reads([Read])
-            case command(Bytes, RequestToken)
-        }
-
-        let work: Work
+        let token: RequestToken
+        let kind: Kind
         /// The place of a write in its session; `nil` while it waits for one.
         var stamp: Sessions.CommandID?
-
-        func complete(_ result: Result<RequestAnswer, RequestFailure>, _ effects: inout RequestEffects) {
-            switch work {
-            case .write(_, let token), .command(_, let token): effects.complete(token, result)
-            case .reads(let reads): for read in reads { effects.complete(read.token, result) }
-            }
-        }
     }
 
     /// The most sessions of a node: 64 of them allow 4,096 writes at a time.
@@ -47,11 +32,6 @@ struct LogRequestTracker: Sendable {
     private var calls: RetryTracker<Call>
     /// The writes that wait for a sequence number.
     private var waiting: Ring<UInt64> = Ring()
-    /// The reads of this iteration, and their deadline.
-    private var newReads: [Read] = []
-    private var readDeadline: Instant = .zero
-    /// The calls of reads whose read index the node has applied.
-    private var confirmed: [(id: UInt64, index: Raft.LogIndex)] = []
     private var sessions: [ClientSession] = []
     /// The id of the last request for a session, which is random because every node sees its result.
     private var openingID: UInt64
@@ -70,41 +50,32 @@ struct LogRequestTracker: Sendable {
         openingID = random.bits(.logRequest, 1)
     }
 
-    var nextDeadline: Instant? { canSend || !confirmed.isEmpty ? .zero : nextCheck }
+    var nextDeadline: Instant? { canSend ? .zero : nextCheck }
 
     // MARK: Sending
 
-    /// Adds a request; writes and reads wait for ``advance(at:_:)``, which sends them together.
+    /// Adds a request; writes wait for ``advance(at:_:)``, which sends them together.
     mutating func add(
         _ kind: Kind, for token: RequestToken, at now: Instant, until deadline: Instant,
         _ effects: inout RequestEffects
     ) {
+        let call = Call(token: token, kind: kind)
+        var batch = Batch()
         switch kind {
-        case .write(let operation): enqueue(Call(work: .write(operation, token)), until: deadline)
-        case .read(let key):
-            newReads.append((token, key))
-            readDeadline = deadline
-        case .command(let command):
-            var batch = Batch()
-            send(calls.add(Call(work: .command(command, token)), .write, until: deadline), now, &batch, &effects)
+        case .write: enqueue(call, until: deadline)
+        case .read:
+            send(calls.add(call, .read(after: Self.resendIntervals.read), until: deadline), now, &batch, &effects)
+        case .command: send(calls.add(call, .write, until: deadline), now, &batch, &effects)
         }
-    }
-
-    private mutating func sendReads(at now: Instant, _ effects: inout RequestEffects) {
-        guard !newReads.isEmpty else { return }
-        let call: Call = Call(work: .reads(exchange(&newReads, with: [])))
-        var batch: Batch = Batch()
-        send(calls.add(call, .read(after: Self.resendIntervals.read), until: readDeadline), now, &batch, &effects)
     }
 
     private mutating func enqueue(_ write: Call, until deadline: Instant) {
         waiting.append(calls.add(write, .deduplicatedWrite(after: Self.resendIntervals.write), until: deadline))
     }
 
-    /// Sends the waiting writes and reads, and retries or fails the other requests when a check is due.
+    /// Sends the waiting writes, and retries or fails the other requests when a check is due.
     mutating func advance(at now: Instant, _ effects: inout RequestEffects) {
         canSend = false
-        sendReads(at: now, &effects)
         guard !calls.isEmpty else { return nextCheck = nil }
         if let nextCheck, nextCheck <= now { retry(at: now, mayBeLost: false, &effects) }
         if nextCheck == nil { nextCheck = now + Self.checkInterval }
@@ -131,7 +102,7 @@ struct LogRequestTracker: Sendable {
         let (expired, due) = calls.check(at: now, mayBeLost: mayBeLost)
         for request in expired {
             release(request.content.stamp)
-            request.content.complete(.failure(request.failure), &effects)
+            effects.complete(request.content.token, .failure(request.failure))
         }
         while let id = waiting.first, calls[id] == nil { _ = waiting.popFirst() }
         var batch = Batch()
@@ -142,14 +113,15 @@ struct LogRequestTracker: Sendable {
 
     private mutating func send(_ id: UInt64, _ now: Instant, _ batch: inout Batch, _ effects: inout RequestEffects) {
         calls.update(id) { request in
-            switch request.content.work {
-            case .write(let operation, _):
+            switch request.content.kind {
+            case .write(let operation):
                 guard let stamp = request.content.stamp else { return }
                 if request.attemptCount > 0 { retryCount += 1 }
                 let id = stamp.session << Self.sequenceBits | stamp.sequence
                 batch.add(KeyValueStore.Request(id: id, operation, in: stamp), &effects)
-            case .reads: effects.commands.append(.raft(.read(id: id)))
-            case .command(let command, _): effects.commands.append(.raft(.propose(command, id: id)))
+            case .read(let key?): effects.commands.append(.read(key: key, id: id))
+            case .read(nil): effects.commands.append(.raft(.read(id: id)))
+            case .command(let command): effects.commands.append(.raft(.propose(command, id: id)))
             }
             request.noteSent(at: now)
         }
@@ -193,7 +165,7 @@ struct LogRequestTracker: Sendable {
                 return finish(id, .failure(.outcomeUnknown), &effects)
             }
             calls.remove(id)
-            enqueue(Call(work: write.content.work), until: write.deadline)
+            enqueue(Call(token: write.content.token, kind: write.content.kind), until: write.deadline)
             release(write.content.stamp)
         }
     }
@@ -209,26 +181,6 @@ struct LogRequestTracker: Sendable {
     /// Handles an attempt that a leader has appended.
     mutating func handleProposed(_ id: UInt64, _ index: Raft.LogIndex, _ term: Raft.Term) {
         if calls[id] != nil { placed.append((id, index, term)) }
-    }
-
-    mutating func handleReadIndex(_ index: Raft.LogIndex, of id: UInt64) { confirmed.append((id, index)) }
-
-    /// Answers the confirmed reads from the store, whose state is at least as recent as their read index.
-    mutating func completeReads(_ node: borrowing MeshNode, _ effects: inout RequestEffects) {
-        guard !confirmed.isEmpty else { return }
-        let applied: Raft.LogIndex = node.raft?.appliedIndex ?? .zero
-        // A restart within the process may have taken the node back, in which case the reads are resent.
-        for (id, index) in exchange(&confirmed, with: []) where index <= applied {
-            guard case .reads(let reads)? = calls[id]?.content.work else { continue }
-            calls.remove(id)
-            for (token, key) in reads {
-                guard let key else {
-                    effects.complete(token, .success(.value(nil)))
-                    continue
-                }
-                effects.complete(token, .success(.value(node.store?.value(of: key))))
-            }
-        }
     }
 
     /// Completes the custom commands whose places the node has applied.
@@ -253,17 +205,15 @@ struct LogRequestTracker: Sendable {
     }
 
     /// Completes a request, unless that has happened.
-    private mutating func finish(
-        _ id: UInt64, _ result: Result<RequestAnswer, RequestFailure>, _ effects: inout RequestEffects
-    ) {
+    mutating func finish(_ id: UInt64, _ result: Result<RequestAnswer, RequestFailure>, _ effects: inout RequestEffects)
+    {
         guard let call = calls.remove(id)?.content else { return }
         release(call.stamp)
-        call.complete(result, &effects)
+        effects.complete(call.token, result)
     }
 
     /// Fails all requests because the node is stopping.
     mutating func failAll(_ effects: inout RequestEffects) {
-        for read in exchange(&newReads, with: []) { effects.complete(read.token, .failure(.stopped)) }
         for id in calls.ids {
             finish(id, .failure(calls[id]?.mayHaveEffect == true ? .outcomeUnknown : .stopped), &effects)
         }

@@ -189,7 +189,6 @@ package struct RequestTracker: Sendable {
 
     /// Completes the requests whose results are in the node's state, once all of that is durable.
     package mutating func complete(_ node: borrowing MeshNode, at now: Instant) {
-        log.completeReads(node, &effects)
         log.completeCommands(node, &effects)
         gossip.complete(node, at: now, &effects)
     }
@@ -239,13 +238,15 @@ package struct RequestTracker: Sendable {
     package mutating func handle(_ output: MeshNode.Output, at now: Instant) {
         switch output {
         case .applied(_, let request, let result, _): log.handleApplied(request, result, &effects)
+        case .read(let id, _, let value, _): log.finish(id, .success(.value(value)), &effects)
+        case .readRefused(let id, let reason): log.handleRejected(id, reason, &effects)
         case .raft(let output): handle(output, at: now)
         case .gossip(let output): gossip.handle(output, &effects)
         case .swim(let output):
             members.handle(output, at: now)
             effects.commands += region.handle(output)
         case .broadcast(let output): messages.handle(output, &effects)
-        case .read, .readRefused, .heartbeat, .hyparview, .plumtree: break
+        case .heartbeat, .hyparview, .plumtree: break
         }
     }
 
@@ -254,7 +255,7 @@ package struct RequestTracker: Sendable {
         switch output {
         case .rejected(let id, let reason), .readRefused(let id, let reason): log.handleRejected(id, reason, &effects)
         case .proposed(let id, let index, let term): log.handleProposed(id, index, term)
-        case .readReady(let id, let index): log.handleReadIndex(index, of: id)
+        case .readReady(let id, _): log.finish(id, .success(.value(nil)), &effects)
         // The previous leader may have lost the requests.
         case .leaderChanged(.some, _): log.retry(at: now, mayBeLost: true, &effects)
         case .transferred, .transferAbandoned: pause.noteTransferEnded()

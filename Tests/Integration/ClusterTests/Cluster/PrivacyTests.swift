@@ -33,7 +33,7 @@ struct PrivacyTests {
         #expect(try nodes.mesh("channel", "append", "a", "chat", "lines", "secret").status == 0)
         #expect(nodes.stop("a") == 0)
         let log = nodes.log(of: "a")
-        #expect(log.contains("mismatch, 6 bytes") && log.contains("stored two\\x0alines") && !log.contains("secret"))
+        #expect(log.contains("colour, 6 bytes") && log.contains("stored two\\x0alines") && !log.contains("secret"))
         #expect(try nodes.mesh("view", "a/a.recording", "-o", "a/run.html").status == 0)
         try nodes.mesh("replay", "a/a.recording", "--trace", "a/trace.jsonl")
         #expect(try nodes.mesh("trace", "a/trace.jsonl", "--out", "a/trace.txt").status == 0)
