@@ -132,6 +132,12 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
     case silenceEndsVotingHold
     /// A node that returns after deletions were forgotten brings the deleted keys back.
     case forgottenDeletionsReturn
+    /// A leader that has yet to commit an entry of its term counts its copies, and finds none to miss.
+    case newLeaderCountsNothing
+    /// A node that is not ready does not name the silent members that it waits for.
+    case awaitedMemberUnnamed
+    /// A channel that no node has reads as an empty one.
+    case unknownChannelReadsEmpty
 
     /// The mutant that is enabled for the whole process.
     package nonisolated(unsafe) static var enabled: RuntimeMutant?

@@ -190,6 +190,7 @@ package struct Refill: Sendable {
         impediment = !view.isInCluster ? .cutOff : view.awaitsPromotion ? .awaitsPromotion : nil
         #if MUTANTS
         if RuntimeMutant.readyBeforePromotion.isEnabled, view.isInCluster { impediment = nil }
+        if RuntimeMutant.awaitedMemberUnnamed.isEnabled, !view.isInCluster { awaited = [] }
         #endif
         // A node that is cut off from its cluster may not know all members.
         guard view.isInCluster, verdict == .yes else {

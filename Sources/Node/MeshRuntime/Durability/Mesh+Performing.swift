@@ -103,6 +103,11 @@ extension ClusterView {
         let isNewLeader: Bool =
             node.raft.map { $0.leader == $0.id && $0.log.term(at: $0.commitIndex) != $0.term } ?? false
         isInCluster = inspection.isInCluster && node.raft?.isAmnesiac != true && !isNewLeader
+        #if MUTANTS
+        if RuntimeMutant.newLeaderCountsNothing.isEnabled {
+            isInCluster = inspection.isInCluster && node.raft?.isAmnesiac != true
+        }
+        #endif
         leader = isInCluster && !inspection.overview.connections.isEmpty ? node.raft?.leader : nil
         if let raft = node.raft {
             awaitsPromotion =

@@ -152,6 +152,9 @@ enum ChannelSubcommand {
 
     /// Whether no node is known to have the channel, even after the peers were asked.
     private static func isUnknown(_ request: ChannelRequest, _ client: inout ControlClient) -> Bool {
+        #if MUTANTS
+        if RuntimeMutant.unknownChannelReadsEmpty.isEnabled { return false }
+        #endif
         func isAbsent() -> Bool {
             (try? JSON(parsing: client.expect("GET", request.channel + "?health")))?["exists"]?.bool == false
         }
