@@ -188,7 +188,7 @@ package struct SchemaReview {
         let declared = keys.filter { $0.child == table.name.folded }.flatMap { $0.childColumns }
         return table.columns.enumerated().compactMap { index, column -> Finding? in
             let words = Set(Self.words(in: column.name))
-            guard column.affinity != .text, !declared.contains(column.name.folded),
+            guard Self.mayHoldNumbers(column), !declared.contains(column.name.folded),
                 words.isDisjoint(with: ["id", "at", "date", "time", "is", "has"]),
                 !isMerged(column.name, in: table.name), !(table.hasRowidKey && table.key == [index])
             else { return nil }
@@ -197,6 +197,12 @@ package struct SchemaReview {
             return table.key.contains(index) || words.isDisjoint(with: Self.totalWords)
                 ? nil : (.total, place([index], in: table))
         }
+    }
+
+    /// The affinity does not tell, because SQLite also gives the numeric one to types such as `DATETIME` and `JSON`.
+    private static func mayHoldNumbers(_ column: TableDefinition.Column) -> Bool {
+        column.affinity == .real || ["", "any"].contains(column.type)
+            || ["int", "num", "dec"].contains(where: column.type.includes)
     }
 
     /// Splits a name such as `viewCount` or `view_count` into folded words.

@@ -43,6 +43,8 @@ enum Affinity: UInt8 {
 struct TableDefinition {
     struct Column {
         let name: String
+        /// The declared type, folded.
+        let type: String
         let affinity: Affinity
         let isNotNull: Bool
         /// The default value as SQL.
@@ -111,9 +113,10 @@ struct TableDefinition {
         let stored = all.filter { $0[5] == 0 }
         generatedColumns = all.filter { $0[5] != 0 }.map { $0[0].string ?? "" }
         columns = stored.map { row in
-            let affinity = Affinity(type: row[1].string ?? "", isStrict: options.first?[1] == 1)
+            let type: String = (row[1].string ?? "").folded
             return Column(
-                name: row[0].string ?? "", affinity: affinity, isNotNull: row[2] != 0, defaultValue: row[3].string)
+                name: row[0].string ?? "", type: type, affinity: Affinity(type: type, isStrict: options.first?[1] == 1),
+                isNotNull: row[2] != 0, defaultValue: row[3].string)
         }
         key = stored.indices.filter { stored[$0][4] != 0 }.sorted { stored[$0][4].unsigned < stored[$1][4].unsigned }
         hasRowidKey = key.count == 1

@@ -84,6 +84,8 @@ struct SchemaReviewTests {
         ("CREATE TABLE t (\(key), parent_id TEXT)", ["selfReference t.parent_id"]),
         ("CREATE TABLE t (list TEXT NOT NULL, n INT NOT NULL, done, PRIMARY KEY (list, n))", ["position t.n"]),
         ("CREATE TABLE t (a TEXT NOT NULL, b_id INT NOT NULL, PRIMARY KEY (a, b_id))", []),
+        ("CREATE TABLE t (trial TEXT NOT NULL, heartbeat DATETIME NOT NULL, PRIMARY KEY (trial, heartbeat))", []),
+        ("CREATE TABLE t (\(key), sequence BLOB, votes JSON, balance DECIMAL(9, 2))", ["total t.balance"]),
         (
             "CREATE TABLE t (\(key), lft INT, sortOrder REAL, phone_number TEXT)",
             ["position t.lft", "position t.sortOrder"]
