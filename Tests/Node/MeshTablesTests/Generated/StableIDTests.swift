@@ -9,8 +9,11 @@ import Testing
 struct StableIDTests {
     private static let runCount = ProcessInfo.processInfo.environment["MESH_TABLE_RUNS"].flatMap { UInt64($0) } ?? 30
 
-    @Test(arguments: Set(1...runCount).union([32, 36, 64, 104]).sorted())
-    func `An id never comes to name another row, and the rows of each machine keep their order`(seed: UInt64) throws {
+    /// - Parameter hasOldRows: Whether the tables have rows from before the sharing, and count as long.
+    @Test(arguments: Set(1...runCount).union([32, 36, 64, 104]).sorted(), [false, true])
+    func `An id never comes to name another row, and the rows of each machine keep their order`(
+        seed: UInt64, hasOldRows: Bool
+    ) throws {
         var draws: UInt64 = 0
         func draw(_ count: Int) -> Int {
             draws += 1
@@ -24,11 +27,20 @@ struct StableIDTests {
             """
         let computers = try Computers(seed: seed)
         let names = ["a", "b", "c", "d"].prefix(2 + draw(3))
-        for name in names { try computers.add(name, schema, ["t", "child"]) }
         var meanings: [String: Substring] = [:]
         var live: Set<String> = []
         var inserted: [String: [String]] = [:]
         var story = ""
+        for name in names {
+            let labels: [String] = hasOldRows ? (0..<draw(5)).map { "old\(name)\($0)" } : []
+            let insertions: [String] = labels.map {
+                "; INSERT INTO t (label) VALUES ('\($0)'); INSERT INTO child VALUES ('\($0)', last_insert_rowid())"
+            }
+            try computers.add(name, schema + insertions.joined(), ["t", "child"])
+            if hasOldRows { try computers[name].pace.rowCount = 8 }
+            live.formUnion(labels)
+            inserted[name] = labels
+        }
         func look(at name: String) throws {
             let rows = computers.text(name, "SELECT id, label FROM t")
             story += "\n\(name) shows \(rows)"
@@ -82,6 +94,9 @@ struct StableIDTests {
         try computers.expect(query, live.sorted().joined(separator: " "))
         try computers.expect("SELECT * FROM t", computers.text("a", "SELECT * FROM t"))
         let byID = computers.text("a", "SELECT label FROM t ORDER BY id").split(separator: " ").map(String.init)
+        // An old row of a long table moves alone, and a machine must then say so.
+        let notices: [String] = try names.flatMap { try computers[$0].takeNotices() }
+        if hasOldRows, notices.contains(where: { $0.contains("which changes their order") }) { return }
         for labels in inserted.values {
             #expect(byID.filter(labels.contains) == labels.filter(live.contains), "\(story)")
         }
