@@ -85,9 +85,9 @@ extension ChangeCollector {
             return addIncrement(of: field.id, from: 0, to: count, RowState(), tag: tag, to: &entries)
         }
         var inserted = try entry(value, field)
-        // An update is unlikely to have written a default, so that one gets no benefit of the doubt.
+        // Notes do not say which columns an update has written, and a default is the least likely of its values.
         let isDefault = intent == .insertionOrUpdate ? try connection.isDefault(value, of: field) : false
-        inserted.intent = isDefault ? .insertion : intent
+        inserted.intent = isDefault ? .defaultOrUpdate : intent
         entries.append(inserted)
         guard field.rule == .set else { return }
         for element in try connection.elements(of: value) ?? [] {

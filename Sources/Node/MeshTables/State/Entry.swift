@@ -34,15 +34,28 @@ struct Entry: Equatable {
     }
 
     /// How an application has written a value; of two concurrent writes, the higher intent wins regardless of time.
+    ///
+    /// The cases are in ascending order, and their raw values are stored.
     enum Intent: UInt8, Comparable {
         /// The value came with the insertion of its row.
-        case insertion
+        case insertion = 0
+        /// The value is a default, and its row was both inserted and updated since the last capture.
+        case defaultOrUpdate = 3
         /// The value is no default, and its row was both inserted and updated since the last capture.
-        case insertionOrUpdate
+        case insertionOrUpdate = 1
         /// An update wrote the value. All entries of earlier formats, and all that are no values, count as such.
-        case update
+        case update = 2
 
-        static func < (left: Intent, right: Intent) -> Bool { left.rawValue < right.rawValue }
+        private var precedence: Int {
+            switch self {
+            case .insertion: 0
+            case .defaultOrUpdate: 1
+            case .insertionOrUpdate: 2
+            case .update: 3
+            }
+        }
+
+        static func < (left: Intent, right: Intent) -> Bool { left.precedence < right.precedence }
     }
 
     /// The column of the entries that concern the whole row.

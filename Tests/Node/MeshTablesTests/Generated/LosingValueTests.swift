@@ -39,16 +39,24 @@ struct LosingValueTests {
         for name in names { try computers.add(name, Self.schema, ["t"]) }
         // The values that no application has knowingly replaced, and the queries for the cells that were edited.
         var (values, editedCells): (Set<String>, Set<String>) = ([], [])
+        // The machines that have inserted and updated a row at once, and those that have set its `seen` to 0.
+        var (editedInsertions, resets): ([String: Set<String>], [String: Set<String>]) = ([:], [:])
         for step in 0..<40 {
             let (name, url, column) = (names[draw(names.count)], "'u\(draw(3))'", ["note", "label"][draw(2)])
-            let (cell, fetch) = ("SELECT \(column) FROM t WHERE url = \(url)", "INSERT OR IGNORE INTO t (url")
+            // As in Django, the default of `seen` is not in the schema.
+            let (cell, fetch) = ("SELECT \(column) FROM t WHERE url = \(url)", "INSERT OR IGNORE INTO t (seen, url")
             switch draw(10) {
             case 0, 1:
-                try computers.commit(name, "\(fetch), note) VALUES (\(url), \(draw(2) == 0 ? "NULL" : "'feed'"))")
+                try computers.commit(name, "\(fetch), note) VALUES (1, \(url), \(draw(2) == 0 ? "NULL" : "'feed'"))")
             case 2...4:
                 values.remove(computers.text(name, cell))
-                let edit = "UPDATE t SET \(column) = 'edit\(step)' WHERE url = \(url)"
-                try computers.commit(name, "\(fetch)) VALUES (\(url)); \(edit)")
+                let reset: String = draw(3) == 0 ? ", seen = 0" : ""
+                if !reset.isEmpty { resets[url, default: []].insert(name) }
+                if computers.text(name, "SELECT 1 FROM t WHERE url = \(url)").isEmpty {
+                    editedInsertions[url, default: []].insert(name)
+                }
+                let edit = "UPDATE t SET \(column) = 'edit\(step)'\(reset) WHERE url = \(url)"
+                try computers.commit(name, "\(fetch)) VALUES (1, \(url)); \(edit)")
                 values.insert("edit\(step)")
                 editedCells.insert(cell)
             case 5 where computers.text(name, "SELECT 1 FROM t WHERE url = \(url)") == "1":
@@ -73,6 +81,13 @@ struct LosingValueTests {
         try computers.sync()
         try computers.expect("SELECT * FROM t ORDER BY url", computers.text("a", "SELECT * FROM t ORDER BY url"))
         for cell in editedCells where !deletes { #expect(computers.text("a", cell).hasPrefix("edit"), "\(cell)") }
+        for (url, authors) in resets where !deletes {
+            guard computers.text("a", "SELECT seen FROM t WHERE url = \(url)") != "0" else { continue }
+            // Only the insertion of a row that was updated too can win, because that update may have written the 1.
+            #expect(editedInsertions[url]?.isSubset(of: authors) == false, "\(url)")
+            let listed: String = "SELECT lost_value FROM mesh_lost_values WHERE column_name = 'seen' AND row_key = "
+            #expect(names.contains { computers.text($0, listed + url).contains("0") }, "\(url)")
+        }
         let everything = """
             SELECT note FROM t UNION SELECT label FROM t UNION SELECT body FROM local
             UNION SELECT lost_value FROM mesh_lost_values
@@ -88,9 +103,27 @@ struct LosingValueTests {
         try computers.run("a", Self.fetch)
         if isCapturedBetween { _ = try computers["a"].progress }
         try computers.commit("a", "UPDATE t SET label = 'star', note = 'quote this'")
+        try computers.commit("b", Self.fetch)
+        try computers.commit("b", "UPDATE t SET seen = 1")
+        try computers.expect("SELECT * FROM t", "u|quote this|star|1")
+        // The update that was captured with its insertion may have written the NULL.
+        for name in ["a", "b"] { #expect(lost(computers, name) == (isCapturedBetween ? "" : "t|u|seen|")) }
+    }
+
+    @Test func `An update to a default beats a later insertion, although it is captured with its own`() throws {
+        let computers = try Computers(Self.schema, ["t"])
+        let insertion: String = "INSERT INTO t VALUES ('u', 'feed', 'new', 1)"
+        try computers.commit("a", "\(insertion); UPDATE t SET note = NULL, label = 'none', seen = 0")
+        try computers.commit("b", insertion)
+        try computers.expect("SELECT note IS NULL, label, seen FROM t", "1|none|0")
+    }
+
+    @Test func `Of two rows that were inserted and updated at once, the defaults lose and are listed`() throws {
+        let computers = try Computers(Self.schema, ["t"])
+        try computers.commit("a", "\(Self.fetch); UPDATE t SET label = 'star', note = 'quote this'")
         try computers.commit("b", "\(Self.fetch); UPDATE t SET seen = 1")
         try computers.expect("SELECT * FROM t", "u|quote this|star|1")
-        #expect(try computers["a"].conflicts == [] && computers["b"].conflicts == [])
+        try computers.expect("SELECT column_name FROM mesh_lost_values ORDER BY 1", "label note seen")
     }
 
     @Test func `An update of a row that one machine has freed does not beat its new insertion elsewhere`() throws {
