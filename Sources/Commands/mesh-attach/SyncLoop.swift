@@ -219,7 +219,10 @@ final class SyncLoop {
     }
 
     private func status() throws -> AttachmentStatus {
-        var status = try AttachmentStatus(database, log.rowCounts(database))
+        var counts: RowCounts = try log.rowCounts(database)
+        // The counts may lag, but an operator who has just dismissed conflicts expects to see that.
+        try counts.countConflicts(in: database)
+        var status = try AttachmentStatus(database, counts)
         status.isAttached = true
         status.error = log.error
         status.strangers = exchange.admission.strangers

@@ -155,6 +155,15 @@ extension SharedDatabase {
         }
     }
 
+    /// The number of ``conflicts``, without the cost of reading their rows.
+    package var conflictCount: Int {
+        get throws(TablesError) {
+            try transactions.withCurrentState { () throws(TablesError) in
+                Int(try connection.integer("SELECT count(DISTINCT conflict) FROM \(Bookkeeping.lostValues)"))
+            }
+        }
+    }
+
     /// How many conflicts were discarded because the list was full, since all were last dismissed.
     package var discardedConflictCount: Int {
         get throws(TablesError) { try parts.conflictLog.discardedCount }

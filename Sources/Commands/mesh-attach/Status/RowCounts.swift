@@ -14,11 +14,16 @@ struct RowCounts {
 
     /// - Complexity: O(rows) if the database has foreign keys.
     init(_ database: SharedDatabase) throws {
-        self.conflicts = try database.conflicts.count
-        self.discardedConflicts = try database.discardedConflictCount
+        try countConflicts(in: database)
         let parked = try database.parkedRows
         (self.parkedRows, self.parkingNotice) = (parked.count, Self.parkingNotice(for: parked))
         self.orphans = try database.orphans.count
+    }
+
+    /// Updates the numbers of conflicts, which take no time in proportion to the tables.
+    mutating func countConflicts(in database: SharedDatabase) throws {
+        conflicts = try database.conflictCount
+        discardedConflicts = try database.discardedConflictCount
     }
 
     static func discardNotice(_ count: Int) -> String? {

@@ -253,8 +253,9 @@ struct LosingValueTests {
         let query = "SELECT count(*), min(0 + lost_value) FROM mesh_lost_values WHERE column_name = 'body'"
         #expect(try computers.text("b", query) == "10000|3" && database.discardedConflictCount == 2)
         #expect(database.takeNotices().contains { $0.contains("the oldest 2 were discarded") })
+        #expect(try database.conflictCount == database.conflicts.count)
         try database.dismissAll()
-        #expect(try lost(computers, "b") == "" && database.discardedConflictCount == 0)
+        #expect(try lost(computers, "b") == "" && database.discardedConflictCount == 0 && database.conflictCount == 0)
     }
 
     @Test func `The conflicts of format 2 get their values, unless they had ended`() throws {
