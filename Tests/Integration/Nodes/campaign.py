@@ -19,10 +19,8 @@ from oracle import Oracle, Violation
 
 # A careless operator sometimes destroys all that there was to read. More such runs than this test too little.
 UNTESTED_SHARE = 0.2
-# The last eight seeds ask for the disk of a BFT voter, freeze the peers of a new leader, replace disks in quick
-# succession, reuse the name of a channel, replace disks among frozen peers, sync without a frozen peer, damage the log
-# of a removed member, and stop a node whose first edit has failed.
-SAMPLE = "1,2,4..9,24,123,144,147,159,177,785,2608"
+# The seeds above 9 have rare themes or steps, which a small range would miss.
+SAMPLE = "1,2,4..9,24,48,123,144,147,159,177,243,785,2608"
 # Whether these rules hold can depend on a warning that takes time to begin or to end, or on edits in transit.
 SLOW_RULES = {"unreported-loss", "backup-incomplete", "disagreement", "dwindled", "lasting-warning", "silently-stuck"}
 

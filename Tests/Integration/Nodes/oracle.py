@@ -73,7 +73,7 @@ class Oracle:
             found += self.check_channel(channel)
         found += self.check_agreement() + self.check_secrecy() + self.check_progress() + self.check_readiness()
         found += self.check_warnings() + self.check_redundancy() + self.check_headers() + self.check_usage()
-        found += self.check_claims() + self.check_neglect()
+        found += self.check_claims() + self.check_neglect() + self.check_messages()
         return list(dict.fromkeys(found))
 
     def audit_of(self, event: Event) -> Event | None:
@@ -276,6 +276,19 @@ class Oracle:
                 found.append(Violation("disk-full", f"{event['kind']}: writes have stopped {event['stopped']}"))
             elif "disk-nearly-full" not in event["problems"]:
                 found.append(Violation("disk-full", f"{event['kind']}: writes fail, and no node warns of its disk"))
+        return found
+
+    def check_messages(self) -> list[Violation]:
+        """An unknown name does not look like an empty item, and a node that is not ready says whom it waits for."""
+        found = [
+            Violation("silent-typo", f"mesh {' '.join(event['words'])} succeeds without a message")
+            for event in self.all("misspelt")
+            if event["status"] == 0 and "mesh: " not in event["text"]
+        ]
+        for event in self.all("waiting"):
+            unnamed = [node for node in event["silent"] if not any(node in text for text in event["problems"])]
+            if unnamed and not event["is_ready"]:
+                found.append(Violation("unexplained", f"{event['node']} is not ready, and does not name {unnamed}"))
         return found
 
     def check_warnings(self) -> list[Violation]:

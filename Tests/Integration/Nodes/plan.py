@@ -54,6 +54,8 @@ def generate(seed: int, has_old: bool = False) -> Plan:
     theme = sprint if is_strain and random.Random(f"sprint {number}").random() < 0.06 else theme
     if is_strain and not has_old and random.Random(f"rare {number}").random() < 0.05:
         theme = excuse if number % 3 == 2 else reuse
+    if is_strain and not has_old and random.Random(f"slip {number}").random() < 0.06:
+        theme = misspelling if number % 3 == 0 else silence
     is_bft = not is_strain and theme not in (crowd, haste, ambush, chore) and rng.random() < 0.18
     size = rng.choices([3, 4, 5, rng.randint(6, 8)], [75 * (theme is not haste), 11, 10, 4 * (theme is mixed)])[0]
     size = rng.randint(9, 14) if theme is crowd else min(max(size, 4), 7) if is_bft else size
@@ -268,6 +270,16 @@ def reuse(rng: random.Random, plan: Plan) -> list[Step]:
 def excuse(rng: random.Random, plan: Plan) -> list[Step]:
     plan |= {"timeline": [], "max_peers": 0}
     return careful_steps(rng, "sync-without")
+
+
+def misspelling(rng: random.Random, plan: Plan) -> list[Step]:
+    keep_kinds(plan, "channel")
+    return careful_steps(rng, "misspell")
+
+
+def silence(rng: random.Random, plan: Plan) -> list[Step]:
+    keep_kinds(plan, "store", "gossip", "dht")
+    return careful_steps(rng, "empty-among-silent")
 
 
 def outage(rng: random.Random, plan: Plan) -> list[Step]:

@@ -290,6 +290,18 @@ class OracleTests(unittest.TestCase):
         self.check("disk-full", filled | {"stopped": ["a"]})
         self.check("disk-full", filled | {"problems": []})
 
+    def test_a_misspelt_name_does_not_look_like_an_empty_item(self):
+        misspelt = event("misspelt", words=["get"], status=0, text="")
+        self.check("silent-typo", misspelt)
+        self.check("", misspelt | {"status": 1})
+        self.check("", misspelt | {"text": "mesh: warning: no node has it"})
+
+    def test_a_node_that_is_not_ready_names_the_silent_members(self):
+        waiting = event("waiting", node="a", is_ready=False, silent=["n1", "n2"], problems=["it waits for n1"])
+        self.check("unexplained", waiting)
+        self.check("", waiting | {"problems": ["it waits for n1 and n2"]})
+        self.check("", waiting | {"is_ready": True})
+
     def test_a_run_that_tests_nothing_does_not_hold(self):
         self.assertEqual([violation.rule for violation in Oracle([]).judge()], ["unfinished"])
         oracle = Oracle([write("1", status=503), *audit(read(None)), event("done")])

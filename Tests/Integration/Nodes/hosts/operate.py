@@ -11,6 +11,7 @@ import audit
 import chores
 import claims
 import membership
+import messages
 import neglect
 from channels import OPEN
 from clients import Clients
@@ -56,7 +57,7 @@ class Operator:
         record("done")
 
     def perform(self, name: str) -> None:
-        for module in (chores, claims, neglect):
+        for module in (chores, claims, messages, neglect):
             if hasattr(module, name):
                 return getattr(module, name)(self)
         getattr(self, name + "_step")()
