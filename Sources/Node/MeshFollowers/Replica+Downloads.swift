@@ -45,8 +45,14 @@ extension Replica {
         guard isInDoubt || announced != checksum && announced != fetchedFor else { return }
         download = Download(
             source: source, spool: try store.spool(of: []), announced: announced, questions: questions.open,
-            request: ReplicaMessage.Request(id: store.randomNumber(), checksum: checksum))
+            request: newRequest())
         requestMore(chunkCount: 2, at: now)
+    }
+
+    private func newRequest(summary: PageTable.Summary? = nil) -> ReplicaMessage.Request {
+        ReplicaMessage.Request(
+            id: store.randomNumber(), checksum: checksum, lineage: record.hasOwnChanges ? 0 : record.lineage,
+            summary: summary)
     }
 
     private func source(at now: Instant) -> UInt64? {
@@ -68,8 +74,7 @@ extension Replica {
     mutating func restartDownload(_ id: UInt64, at now: Instant) {
         guard let former = download, former.request.id == id else { return }
         guard former.transfer == nil else { return download = nil }
-        let request: ReplicaMessage.Request = .init(
-            id: store.randomNumber(), checksum: checksum, summary: table.summary)
+        let request: ReplicaMessage.Request = newRequest(summary: table.summary)
         download?.request = request
         requestMore(chunkCount: 2, at: now)
     }
@@ -113,7 +118,10 @@ extension Replica {
             try refresh(at: now)
             guard checksum == transfer.checksum else { return notices.append(.damagedTransfer) }
         }
-        try change { ($0.hasOwnChanges, $0.hasContents, $0.lineage) = (false, true, transfer.lineage) }
+        try change { record in
+            (record.hasOwnChanges, record.hasContents) = (false, true)
+            record.setLineage(transfer.lineage)
+        }
         if exchange(&syncedAt, with: now) == nil { notices.append(.synced) }
         (nextDownload, isDamaged) = (now, false)
         fetchedFor = current.announced
@@ -125,12 +133,8 @@ extension Replica {
     private mutating func prepare(for transfer: Transfer, in spool: Store.Spool) throws(Store.Failure) -> Bool {
         let pages: [PageChanges.Page] = try store.hashes(in: spool, pageSize: transfer.pageSize)
         guard table.checksum(with: pages, pageCount: transfer.pageCount) == transfer.checksum else { return false }
-        let isContinued: Bool = transfer.isContinuation || transfer.lineage == record.lineage && !record.hasOwnChanges
         // A file with one page has no table.
-        guard !isContinued, table.pageCount > 1 else { return true }
-        // A writer whose file has shrunk unseen may have been restored or emptied by mistake.
-        let isPermanent: Bool = record.hasOwnChanges || transfer.pageCount * transfer.pageSize < byteCount
-        notices.append(.keptCopy(name: try store.keepCopy(isPermanent: isPermanent), isPermanent: isPermanent))
+        if !transfer.isContinuation, table.pageCount > 1 { notices.append(.keptCopy(name: try store.keepCopy())) }
         return true
     }
 }

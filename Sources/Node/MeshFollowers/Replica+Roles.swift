@@ -54,7 +54,7 @@ extension Replica {
     private mutating func becomeWriter(in term: Term, isForced: Bool) throws(Store.Failure) {
         try change { record in
             (record.term, record.isWriter, record.hasOwnChanges, record.hasContents) = (term, true, false, true)
-            if isForced { record.lineage = term.branch }
+            if isForced { record.setLineage(term.branch) }
         }
         (download, questions.open) = (nil, [])
         notices.append(.becameWriter(isForced: isForced))

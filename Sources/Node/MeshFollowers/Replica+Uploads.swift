@@ -37,7 +37,8 @@ extension Replica {
         let spool: Store.Spool = try store.spool(of: pages)
         let transfer: Transfer = Transfer(
             checksum: checksum, lineage: record.lineage, pageSize: table.pageSize, pageCount: table.pageCount,
-            byteCount: store.byteCount(of: spool), isContinuation: changes != nil,
+            byteCount: store.byteCount(of: spool),
+            isContinuation: changes != nil || record.descends(from: request.lineage),
             changesSchema: changes?.changesSchema ?? true)
         return Upload(id: request.id, transfer: transfer, spool: spool, usedAt: now)
     }

@@ -56,9 +56,24 @@ package struct Replica<Store: ReplicaStore> {
         self.store = store
         self.record = record
         if let changes = try self.store.readChanges(rescanning: true) { table.apply(changes, at: now) }
-        // The file may have been set back while it was not attached.
-        if record.isWriter { try change { $0.lineage = store.randomNumber() } }
+        // Without the stamp, the file may have been set back. With it, the record may have been set back too, which only
+        // a follower can tell, by a lineage that this writer does not know.
+        let isContinued: Bool = record.stamp == 0 ? false : try store.hasStamp(record.stamp)
+        try change { record in
+            if record.isWriter { record.setLineage(store.randomNumber(), continuing: isContinued) }
+            record.stamp = 0
+        }
         try enforceRole(at: now)
+    }
+
+    /// Marks a writer's file, so that the next start can tell later commits from an earlier file in its place.
+    ///
+    /// No other step may follow. Returns `false` while an application has the write lock.
+    package mutating func stop() throws(Store.Failure) -> Bool {
+        guard record.isWriter else { return true }
+        guard let stamp = try store.stamp() else { return false }
+        try change { $0.stamp = stamp }
+        return true
     }
 
     package var checksum: UInt64 { table.checksum }
@@ -150,7 +165,7 @@ package struct Replica<Store: ReplicaStore> {
             let (branch, base): (UInt64, UInt64) = (store.randomNumber(), checksum)
             try change { record in
                 record.term = Term(number: record.term.number + 1, writer: record.member, branch: branch, base: base)
-                record.lineage = branch
+                record.setLineage(branch)
             }
         }
         (table, isDamaged) = (PageTable(), !record.isWriter)
@@ -212,7 +227,7 @@ package enum ReplicaNotice: Equatable, Sendable {
     case deposed
     /// The file has the writer's contents for the first time since the start, or since a new term.
     case synced
-    case keptCopy(name: String, isPermanent: Bool)
+    case keptCopy(name: String)
     /// A node has another database of the same name.
     case foreign(on: NodeID)
     case unreadable(from: NodeID)

@@ -10,7 +10,7 @@ package struct Transfer: Equatable, Sendable {
     package let pageCount: Int
     /// The size of the spool.
     let byteCount: Int
-    /// Whether the sender's file has been the same as the follower's, so that the follower loses nothing.
+    /// Whether the sender's file continues the follower's, so that the follower loses nothing.
     let isContinuation: Bool
     /// Whether the connections to the follower's file must read the schema again.
     package let changesSchema: Bool
@@ -21,7 +21,7 @@ package struct Transfer: Equatable, Sendable {
 /// Any message may be lost, repeated or late.
 struct ReplicaMessage: Sendable {
     /// The first byte.
-    static var version: UInt8 { 1 }
+    static var version: UInt8 { 2 }
     /// The bytes of a spool in one message.
     static var chunkSize: Int { 64 << 10 }
     /// The most chunks that one request asks for.
@@ -43,6 +43,8 @@ struct ReplicaMessage: Sendable {
     struct Request: Sendable {
         let id: UInt64
         let checksum: UInt64
+        /// That of the follower's contents; 0 if they may have changes of their own.
+        let lineage: UInt64
         var summary: PageTable.Summary?
         var offset: Int = 0
         var chunkCount: Int = 1
@@ -78,7 +80,7 @@ struct ReplicaMessage: Sendable {
             Self.encode(status.answered, into: &output)
         case .request(let request):
             output.byte(1)
-            for value in [request.id, request.checksum] { output.fixed64(value) }
+            for value in [request.id, request.checksum, request.lineage] { output.fixed64(value) }
             for value in [request.offset, request.chunkCount, request.summary?.blockSize ?? 0] { output.number(value) }
             Self.encode(request.summary?.hashes ?? [], into: &output)
         case .chunk(let id, let transfer, let offset, let bytes):
@@ -126,7 +128,8 @@ extension ReplicaMessage {
                     isWriter: try reader.flag(), checksum: try reader.fixed64(), question: try reader.fixed64(),
                     answered: try list(&reader, limit: questionLimit)))
         case 1:
-            var request: Request = Request(id: try reader.fixed64(), checksum: try reader.fixed64())
+            var request: Request = Request(
+                id: try reader.fixed64(), checksum: try reader.fixed64(), lineage: try reader.fixed64())
             (request.offset, request.chunkCount) = (try size(&reader), min(try size(&reader), windowLimit))
             let (blockSize, hashes) = (try size(&reader), try list(&reader, limit: PageTable.summaryLimit))
             if blockSize > 0 { request.summary = PageTable.Summary(blockSize: blockSize, hashes: hashes) }

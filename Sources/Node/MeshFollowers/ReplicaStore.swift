@@ -17,6 +17,10 @@ package protocol ReplicaStore {
     mutating func readChanges(rescanning: Bool) throws(Failure) -> PageChanges?
     /// Allows or forbids all writes of applications, durably. Returns `false` while one has the write lock.
     mutating func setWritable(_ isWritable: Bool) throws(Failure) -> Bool
+    /// Writes a new random number into the file, durably and outside its checksum. Returns `nil` while it is locked.
+    mutating func stamp() throws(Failure) -> UInt32?
+    /// Whether the snapshot has a stamp, which commits keep and an earlier file lacks.
+    func hasStamp(_ stamp: UInt32) throws(Failure) -> Bool
 
     /// Returns a spool with some pages, or an empty one.
     func spool(of pages: [UInt32]) throws(Failure) -> Spool
@@ -29,9 +33,7 @@ package protocol ReplicaStore {
     mutating func install(_ spool: Spool, of transfer: Transfer) throws(Failure) -> Bool
 
     /// Saves the snapshot as a database of its own, and returns its name.
-    ///
-    /// - Parameter isPermanent: If false, the copy is deleted after a few more such ones.
-    func keepCopy(isPermanent: Bool) throws(Failure) -> String
+    func keepCopy() throws(Failure) -> String
     /// Stores the record durably.
     mutating func save(_ record: RoleRecord) throws(Failure)
     func randomNumber() -> UInt64

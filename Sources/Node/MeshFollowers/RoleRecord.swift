@@ -6,6 +6,9 @@ package import MeshCore
 ///
 /// Invariants: ``isWriter`` implies that ``term`` names ``member``, and that ``hasOwnChanges`` is false.
 package struct RoleRecord: Equatable, Sendable {
+    /// The most lineages that a writer remembers; a guess at its restarts during a follower's absence.
+    private static var ancestorLimit: Int { 64 }
+
     /// A random number that identifies this copy of the database.
     package private(set) var member: UInt64
     /// A random number that the first writer has chosen; 0 until a follower has heard of it.
@@ -15,7 +18,11 @@ package struct RoleRecord: Equatable, Sendable {
     /// in turn.
     ///
     /// A file loses nothing if it takes later contents of its own lineage.
-    package internal(set) var lineage: UInt64 = 0
+    package private(set) var lineage: UInt64 = 0
+    /// The lineages that have ended with a stop of this writer, and whose file it has then continued.
+    private var ancestors: [UInt64] = []
+    /// The number with which a writer has marked its file when it stopped; 0 while it runs, and after a crash.
+    var stamp: UInt32 = 0
     /// Whether the member has begun to write in its term.
     package internal(set) var isWriter: Bool = false
     /// Whether the file may have changes that the writer has never had.
@@ -39,6 +46,14 @@ package struct RoleRecord: Equatable, Sendable {
         (member, isWriter, hasOwnChanges, hasContents) = (new, false, true, hasContents && !isEmpty)
     }
 
+    mutating func setLineage(_ new: UInt64, continuing: Bool = false) {
+        guard new != lineage else { return }
+        (lineage, ancestors) = (new, continuing ? Array((ancestors + [lineage]).suffix(Self.ancestorLimit)) : [])
+    }
+
+    /// Whether the file continues all contents of a lineage.
+    func descends(from other: UInt64) -> Bool { other != 0 && (other == lineage || ancestors.contains(other)) }
+
     /// Whether the role was handed to this member, which has yet to fetch the last changes.
     package var isSuccessor: Bool { term.writer == member && !isWriter }
 
@@ -48,11 +63,17 @@ package struct RoleRecord: Equatable, Sendable {
         term.encode(into: &output)
         output.fixed64(lineage)
         for flag in [isWriter, hasOwnChanges, hasContents] { output.flag(flag) }
+        output.number(UInt64(stamp))
+        output.number(ancestors.count)
+        for ancestor in ancestors { output.fixed64(ancestor) }
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         (member, database, term) = (try reader.fixed64(), try reader.fixed64(), try Term(from: &reader))
         lineage = try reader.fixed64()
         (isWriter, hasOwnChanges, hasContents) = (try reader.flag(), try reader.flag(), try reader.flag())
+        guard reader.remaining > 0 else { return }
+        stamp = UInt32(truncatingIfNeeded: try reader.number())
+        for _ in 0..<(try reader.count(each: 8, limit: Self.ancestorLimit)) { ancestors.append(try reader.fixed64()) }
     }
 }

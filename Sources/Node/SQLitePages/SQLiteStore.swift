@@ -6,10 +6,12 @@ package import MeshFollowers
 ///
 /// A spool holds the number of each page in four bytes, followed by the page.
 package final class SQLiteStore: ReplicaStore {
-    /// What follows the database's path in the names of its copies; a number follows each.
-    package static let copySuffixes: (permanent: String, previous: String) = ("-mesh-kept-", "-mesh-previous-")
-    /// How many copies stay of those that are not permanent; a guess at the restarts before somebody notices a mistake.
-    private static let previousCount: Int = 3
+    /// What follows the database's path in the names of its copies; a number follows it.
+    package static let copySuffix: String = "-mesh-kept-"
+    /// A stamp is a schema cookie, far from those that files reach by themselves, and positive for SQLite.
+    private static let stamps: Range<UInt32> = 0x0100_0000..<0x7f00_0000
+    /// How many changes of the schema a stamp outlasts; an earlier stamp is mistaken for it once in 500,000 cases.
+    private static let stampWidth: UInt32 = 4_096
 
     private let path: String
     private let saveRecord: (RoleRecord) throws(PageFailure) -> Void
@@ -65,10 +67,24 @@ package final class SQLiteStore: ReplicaStore {
     }
 
     package func setWritable(_ isWritable: Bool) throws(PageFailure) -> Bool {
+        try changeFirstPage { $0[Page.writeVersion] = isWritable ? Page.versions.writable : Page.versions.readOnly }
+    }
+
+    package func stamp() throws(PageFailure) -> UInt32? {
+        let stamp: UInt32 = .random(in: Self.stamps)
+        return try changeFirstPage { $0.setWord(stamp, at: Page.schemaCookie) } ? stamp : nil
+    }
+
+    package func hasStamp(_ stamp: UInt32) throws(PageFailure) -> Bool {
+        try file.read(1).word(at: Page.schemaCookie) &- stamp < Self.stampWidth
+    }
+
+    /// Returns `false` while the file is locked.
+    private func changeFirstPage(_ change: (inout [UInt8]) -> Void) throws(PageFailure) -> Bool {
         let file: PageFile = try file
         guard var writer = try file.beginWriting() else { return false }
         var first: [UInt8] = try file.read(1)
-        first[Page.writeVersion] = isWritable ? Page.versions.writable : Page.versions.readOnly
+        change(&first)
         try writer.append(first, number: 1, committing: file.pageCount)
         return true
     }
@@ -128,10 +144,10 @@ package final class SQLiteStore: ReplicaStore {
 
     // MARK: - Other files
 
-    package func keepCopy(isPermanent: Bool) throws(PageFailure) -> String {
+    package func keepCopy() throws(PageFailure) -> String {
+        let prefix: String = path + Self.copySuffix
         var count: Int = 1
-        while isPermanent, unsafe access(path + Self.copySuffixes.permanent + "\(count)", F_OK) == 0 { count += 1 }
-        let prefix: String = path + (isPermanent ? Self.copySuffixes.permanent : Self.copySuffixes.previous)
+        while unsafe access(prefix + "\(count)", F_OK) == 0 { count += 1 }
         let temporary: String = path + "-mesh-copy"
         defer { _ = unsafe unlink(temporary) }
         let copy: SpoolFile = try SpoolFile(at: temporary, keepsName: true)
@@ -140,9 +156,6 @@ package final class SQLiteStore: ReplicaStore {
             // With a rollback journal, reading the copy creates no further files.
             if index == 0 { (page[Page.writeVersion], page[Page.writeVersion + 1]) = (1, 1) }
             try copy.append(page)
-        }
-        for number in (1..<Self.previousCount).reversed() where !isPermanent {
-            _ = unsafe rename(prefix + "\(number)", prefix + "\(number + 1)")
         }
         try copy.finish(as: prefix + "\(count)")
         return prefix + "\(count)"

@@ -34,9 +34,9 @@ class ClusterTest(unittest.TestCase):
         with open(self.folder / f"{name}.log", "a") as log:
             self.processes[name] = subprocess.Popen(command, cwd=self.folder, stdout=log, stderr=subprocess.STDOUT)
 
-    def stop(self, name):
+    def stop(self, name, kills=True):
         process = self.processes.pop(name)
-        process.kill()
+        process.kill() if kills else process.terminate()
         process.wait()
 
     def mesh(self, *words, status=0):

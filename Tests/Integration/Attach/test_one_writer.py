@@ -76,6 +76,22 @@ class OneWriterTests(ClusterTest):
         self.command("b", "--take-over", "--force")
         self.await_rows("SELECT text FROM notes", [("first",)])
 
+    def test_a_follower_keeps_a_copy_if_a_backup_replaces_the_writers_file_but_not_for_later_commits(self):
+        self.begin()
+        self.execute("a", f"VACUUM INTO '{self.path('backup')}'")
+        self.stop("a", kills=False)
+        self.execute("a", "INSERT INTO notes VALUES ('meanwhile')")
+        self.attach("a", "--writer")
+        self.await_rows("SELECT text FROM notes", [("first",), ("meanwhile",)])
+        self.assertEqual(self.status("b")["kept_copies"], [])
+        self.stop("a", kills=False)
+        self.execute("a", "PRAGMA wal_checkpoint(TRUNCATE)")
+        shutil.copyfile(self.path("backup"), self.path("a"))
+        self.attach("a", "--writer")
+        self.await_rows("SELECT text FROM notes", [("first",)])
+        os.rename(self.folder / "b.db-mesh-kept-1", self.path("kept"))
+        self.assertEqual(self.rows("kept", "SELECT text FROM notes"), [("first",), ("meanwhile",)])
+
     def test_a_take_over_ends_with_its_command(self):
         self.begin()
         with contextlib.closing(sqlite3.connect(self.path("a"), isolation_level=None)) as database:

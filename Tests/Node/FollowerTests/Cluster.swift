@@ -33,8 +33,20 @@ final class Cluster {
             #expect(unsafe pwrite(file, "damaged", 7, lseek(file, -7, SEEK_END)) == 7)
         }
 
+        func stop(cleanly: Bool) throws {
+            if cleanly { #expect(try replica?.stop() != false) }
+            replica = nil
+        }
+
+        /// Overwrites the file in place, as `cp` does.
+        func restore(_ backup: String) throws {
+            reader = nil
+            for suffix in ["-wal", "-shm"] { try? FileManager.default.removeItem(atPath: path + suffix) }
+            try Data(contentsOf: URL(fileURLWithPath: backup)).write(to: URL(fileURLWithPath: path))
+        }
+
         var keptCopies: [String] {
-            notices.compactMap { if case .keptCopy(let name, true) = $0 { name } else { nil } }
+            notices.compactMap { if case .keptCopy(let name) = $0 { name } else { nil } }
         }
     }
 

@@ -7,13 +7,13 @@ import Testing
 /// `MESH_FOLLOWER_RUNS` sets the number of seeds.
 @Suite("Followers of a generated application")
 struct GeneratedFollowerTests {
-    private static let runs = ProcessInfo.processInfo.environment["MESH_FOLLOWER_RUNS"].flatMap { UInt64($0) } ?? 12
+    private static let runs = ProcessInfo.processInfo.environment["MESH_FOLLOWER_RUNS"].flatMap { UInt64($0) } ?? 15
 
     @Test("A follower always shows a commit, and no commit is lost unkept", arguments: 1...runs)
     func history(seed: UInt64) throws { try History(seed: seed).run() }
 }
 
-/// Writes, migrations, restarts, partitions and hand-overs.
+/// Writes, migrations, restarts, partitions, hand-overs and accidents with files.
 ///
 /// Each transaction adds its number to the table `commits`.
 private final class History {
@@ -29,7 +29,10 @@ private final class History {
 
     private let cluster: Cluster
     private let forces: Bool
-    private let restarts: Bool
+    private let crashes: Bool
+    private let hasAccidents: Bool
+    /// The backups of writers, each with the record of its role if that was copied too.
+    private var backups: [(path: String, of: Cluster.Machine, record: RoleRecord?)] = []
     /// The hashes of all contents that a writer has committed.
     private var states: Set<Int> = [[String]().hashValue]
     private var commitCount = 0
@@ -37,7 +40,7 @@ private final class History {
 
     init(seed: UInt64) throws {
         cluster = try Cluster(seed: seed, size: 2 + Int(seed % 3))
-        (forces, restarts) = (seed % 2 == 0, seed % 4 != 1)
+        (forces, crashes, hasAccidents) = (seed % 2 == 0, seed % 4 != 1, seed % 5 < 2)
         cluster.lossPercent = cluster.pick([0, 2, 10])
     }
 
@@ -58,8 +61,9 @@ private final class History {
     }
 
     private func act(on machine: Cluster.Machine) throws {
-        switch cluster.draw(24) {
-        case 0: if restarts { machine.replica = nil }
+        switch cluster.draw(hasAccidents ? 28 : 24) {
+        case 24...: try haveAccident(on: machine)
+        case 0, 12: try machine.stop(cleanly: !crashes || cluster.draw(2) == 0)
         case 1, 2, 3: for machine in cluster.machines { try cluster.start(machine) }
         case 4: machine.isCutOff = true
         case 5, 6: for machine in cluster.machines { machine.isCutOff = false }
@@ -73,6 +77,48 @@ private final class History {
             let count = try cluster.machines.count { machine in try write(on: machine) }
             #expect(count <= 1 || forces, "two machines have accepted a write")
         }
+    }
+
+    /// Begins when all machines have all commits, so that no accident may lose one.
+    private func haveAccident(on machine: Cluster.Machine) throws {
+        try cluster.settle()
+        let writer = try #require(cluster.machines.first { $0.saved.isWriter })
+        let own = backups.filter { $0.of === writer }
+        switch cluster.draw(5) {
+        case 0 where machine !== writer:
+            try machine.damage()
+            writer.isCutOff = forces && cluster.draw(2) == 0
+            try machine.replica?.takeOver(forcing: writer.isCutOff, at: cluster.now)
+            while machine.replica?.isTakingOver == true { try cluster.step() }
+            try machine.replica?.rescan(at: cluster.now)
+            machine.reader = nil
+        case 1:
+            machine.reader = nil
+            try Application(machine.path).run("PRAGMA wal_checkpoint")
+            try FileManager.default.removeItem(atPath: machine.path + "-wal")
+            let question = try? machine.replica?.verify(at: cluster.now)
+            #expect(question == nil, "a file that new connections do not share is being verified")
+            machine.replica = nil
+        case 2... where !own.isEmpty && cluster.draw(3) > 0:
+            let backup = cluster.pick(own)
+            try writer.stop(cleanly: cluster.draw(2) == 0)
+            try writer.restore(backup.path)
+            if let record = backup.record, record.term == writer.saved.term { writer.saved = record }
+            for _ in 0..<cluster.draw(4) { _ = try write(on: writer) }
+        case _:
+            let (path, isCold) = ("\(cluster.folder)/backup-\(backups.count)", cluster.draw(2) == 0)
+            if isCold {
+                try writer.stop(cleanly: true)
+                writer.reader = nil
+                try Application(writer.path).run("PRAGMA wal_checkpoint(TRUNCATE)")
+                try FileManager.default.copyItem(atPath: writer.path, toPath: path)
+            } else {
+                try Application(writer.path).run("VACUUM INTO '\(path)'")
+                states.insert(try Application(path).contents().hashValue)
+            }
+            backups.append((path, writer, isCold ? writer.saved : nil))
+        }
+        try cluster.settle()
     }
 
     private func statement(for tables: [String]) -> String {
@@ -131,13 +177,14 @@ private final class History {
     private func checkEnd() throws {
         let contents = try cluster.machines.map { try ($0.reader ?? Application($0.path)).contents() }
         #expect(Set(contents).count == 1 && states.contains(contents[0].hashValue))
-        // Only a forced hand-over or a restart gives a follower a reason to doubt the writer.
+        // Only a forced hand-over, a crash or an accident gives a follower a reason to doubt the writer.
         let notices = cluster.machines.flatMap(\.notices)
-        #expect(forces || restarts || !notices.contains { if case .keptCopy = $0 { true } else { false } })
-        #expect(!notices.contains(.changedWithoutCommit) && !notices.contains(.damagedTransfer))
         let copies = cluster.machines.flatMap(\.keptCopies)
+        #expect(forces || crashes || hasAccidents || copies.isEmpty)
+        #expect(hasAccidents || !notices.contains(.changedWithoutCommit), "a commit counts as damage")
+        #expect(!notices.contains(.damagedTransfer))
         var numbers: Set<String> = []
-        for path in [cluster.machines[0].path] + (forces ? copies : []) {
+        for path in [cluster.machines[0].path] + (forces || hasAccidents ? copies : []) {
             #expect(try Application(path).run("PRAGMA integrity_check") == ["ok"])
             numbers.formUnion(try Application(path).run("SELECT number FROM commits"))
         }

@@ -12,6 +12,8 @@ final class ReplicaLoop {
     private static let logIntervals: (progress: Interval, failure: Interval) = (.seconds(5), .seconds(60))
     /// How long a verification waits for a member that makes no progress; that of the other mode.
     private static let timeout: Interval = .seconds(30)
+    /// How long a writer that stops waits for an application's transaction; half of the time that Docker allows.
+    private static let stopTimeout: Interval = .seconds(5)
 
     private var replica: Replica<SQLiteStore>
     private let name: String
@@ -71,6 +73,15 @@ final class ReplicaLoop {
             report(at: SystemClock.now.elapsed)
             serveClients(at: SystemClock.now.elapsed)
         }
+        stop()
+    }
+
+    private func stop() {
+        let deadline: Instant = SystemClock.now.elapsed + Self.stopTimeout
+        var isStamped: Bool?
+        repeat { isStamped = try? replica.stop() } while isStamped == false && SystemClock.now.elapsed < deadline
+        guard isStamped != true else { return }
+        Console.print("this file cannot be written, so the followers may keep a copy after the next start")
     }
 
     private func attempt(_ step: (Instant) throws(PageFailure) -> Void) {
@@ -127,8 +138,7 @@ final class ReplicaLoop {
         case .handedOver(let node): "the role of the writer has gone to \(node), so this file is read-only now"
         case .deposed: "another machine has become the writer by force, so this file is read-only now"
         case .synced: "this file has the writer's contents"
-        case .keptCopy(let name, true): ReplicaStatus.keptNotice(for: name)
-        case .keptCopy(let name, false): "the writer does not know this file's contents, so they are saved as \(name)"
+        case .keptCopy(let name): ReplicaStatus.keptNotice(for: name)
         case .foreign(let node): ReplicaStatus.foreignNotice(on: node)
         case .unreadable(let node): "the attachment on \(node) is of another release; upgrade all machines"
         case .changedWithoutCommit where replica.record.isWriter:

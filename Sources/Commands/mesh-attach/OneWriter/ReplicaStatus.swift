@@ -17,7 +17,6 @@ struct ReplicaStatus {
     private let record: RoleRecord
     /// The copies with changes that the writer may lack.
     private let keptCopies: [String]
-    private let previousCopies: [String]
     /// The seconds since a follower was last known to have had the writer's contents.
     private let age: Int?
     /// Whether an attachment is running; only it knows the remaining fields.
@@ -31,12 +30,8 @@ struct ReplicaStatus {
         let url: URL = URL(fileURLWithPath: path)
         let folder: String = url.deletingLastPathComponent().path
         let files: [String] = ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).sorted()
-        func copies(_ suffix: String) -> [String] {
-            let prefix: String = url.lastPathComponent + suffix
-            return files.filter { $0.hasPrefix(prefix) && Int($0.dropFirst(prefix.count)) != nil }
-        }
-        keptCopies = copies(SQLiteStore.copySuffixes.permanent)
-        previousCopies = copies(SQLiteStore.copySuffixes.previous)
+        let prefix: String = url.lastPathComponent + SQLiteStore.copySuffix
+        keptCopies = files.filter { $0.hasPrefix(prefix) && Int($0.dropFirst(prefix.count)) != nil }
         let time: UInt64? = record.isWriter || !record.hasContents ? nil : LockFile.syncTime(of: path)
         age = time.map { max(0, Int(Clocks.unixTime) - Int(clamping: $0)) }
     }
@@ -89,7 +84,6 @@ struct ReplicaStatus {
             lines.append("\(peer.node): \(parts.compactMap { $0 }.joined(separator: ", "))")
         }
         return lines + foreign.map(Self.foreignNotice) + keptCopies.map(Self.keptNotice)
-            + previousCopies.map { "\($0) has the contents from before a restart of the writer" }
     }
 
     private var json: JSON {
@@ -104,7 +98,6 @@ struct ReplicaStatus {
             "name": .text(name), "role": .text(role), "term": .number(record.term.number),
             "has_writer": .flag(hasWriter), "age_seconds": age.map { .count($0) } ?? .null, "peers": .list(peers),
             "other_databases": .texts(foreign.map { "\($0)" }), "kept_copies": .texts(keptCopies),
-            "previous_copies": .texts(previousCopies),
         ]
     }
 
