@@ -13,9 +13,9 @@ extension SharedDatabase {
     /// - Throws: ``TablesError/forgotten`` if one of the batches was compacted; see ``compact(heldBy:)``.
     public func batches(after progress: SyncProgress, limit: Int = 1 << 20) throws(TablesError) -> [Batch] {
         let batches = try transactions.withCurrentState(peer: progress) { () throws(TablesError) -> [Batch]? in
-            guard try progress.covers(parts.batchLog.compactedBatches()) else { return nil }
+            guard try progress.covers(batchLog.compactedBatches()) else { return nil }
             var (batches, count): ([Batch], Int) = ([], 0)
-            for entry in try parts.batchLog.logEntries(after: progress) where count < limit || batches.isEmpty {
+            for entry in try batchLog.logEntries(after: progress) where count < limit || batches.isEmpty {
                 let batch = try entry.log.loggedBatch(at: entry.number)
                 batches.append(batch)
                 count += batch.bytes.count
@@ -29,7 +29,7 @@ extension SharedDatabase {
     /// The batches that are not in the log, because of ``compact(heldBy:)`` or ``resync(with:)``.
     package var compacted: SyncProgress {
         get throws(TablesError) {
-            try transactions.withCurrentState { () throws(TablesError) in try parts.batchLog.compactedBatches() }
+            try transactions.withCurrentState { () throws(TablesError) in try batchLog.compactedBatches() }
         }
     }
 
@@ -44,9 +44,9 @@ extension SharedDatabase {
     /// - Complexity: O(shared rows) in time and memory.
     public func snapshot() throws(TablesError) -> Bytes {
         try transactions.withCurrentState { () throws(TablesError) in
-            try parts.snapshots.snapshot(
+            try snapshots.snapshot(
                 of: catalog.tablesFromParents.filter { $0.description.presence != .retired },
-                parts.snapshots.freedRenumberedParents())
+                snapshots.freedRenumberedParents())
         }
     }
 
@@ -63,7 +63,7 @@ extension SharedDatabase {
         var reader = WireReader(bytes)
         let changes = try decoded { () throws(WireError) in try Changes(from: &reader) }
         try transactions.withTransaction { () throws(TablesError) in
-            try parts.matcher.matchReusedNames(in: changes.tables, among: Array(changes.tables.values))
+            try matcher.matchReusedNames(in: changes.tables, among: Array(changes.tables.values))
         }
     }
 }

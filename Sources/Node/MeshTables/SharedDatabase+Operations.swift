@@ -3,7 +3,7 @@ public import MeshCore
 /// The operations that one part of the database performs.
 extension SharedDatabase {
     /// Returns the latest events since the last call, such as renumbered or parked rows, as lines for a log.
-    package func takeNotices() -> [String] { file.takeNotices() }
+    package func takeNotices() -> [String] { exchange(&file.notices, with: []) }
 
     /// How far a timestamp may be ahead of the clock before one of them counts as wrong.
     ///
@@ -81,15 +81,15 @@ extension SharedDatabase {
     package var hasDeferredBookkeeping: Bool { file.hasDeferredBookkeeping }
 
     /// The descriptions of the tables in which one column has taken the name of another, or that share a name.
-    package var reusedNames: Bytes { parts.matcher.reusedNames }
+    package var reusedNames: Bytes { matcher.reusedNames }
 
     /// Dismisses all conflicts, including those of the tables and columns that are gone.
-    package func dismissAll() throws(TablesError) { try transactions.withTransaction(parts.conflictLog.removeAll) }
+    package func dismissAll() throws(TablesError) { try transactions.withTransaction(conflictLog.removeAll) }
 
     /// Declares the unshared tables, such as caches, whose rows are not listed when a remote deletion cascades to them.
     package func setUnlistedTables(_ names: [String]) throws(TablesError) {
         let folded = names.map { $0.folded }
-        guard try parts.conflictLog.unlistedTables != folded else { return }
-        try transactions.withTransaction { () throws(TablesError) in try parts.conflictLog.setUnlistedTables(folded) }
+        guard try conflictLog.unlistedTables != folded else { return }
+        try transactions.withTransaction { () throws(TablesError) in try conflictLog.setUnlistedTables(folded) }
     }
 }

@@ -99,7 +99,7 @@ extension SharedDatabase {
         batches: Int, oldest: HybridLogicalClock.Stamp?
     ) {
         try transactions.withCurrentState { () throws(TablesError) in
-            let entries = try parts.batchLog.logEntries(after: peer)
+            let entries = try batchLog.logEntries(after: peer)
             return (entries.count, entries.map { $0.stamp }.min())
         }
     }
@@ -107,7 +107,7 @@ extension SharedDatabase {
     /// The rows that are kept out of their tables because they violate a constraint, with the reasons.
     public var parkedRows: [(table: String, row: [SQLValue], reason: String)] {
         get throws(TablesError) {
-            try transactions.withCurrentState { () throws(TablesError) in try parts.parking.allParkedRows() }
+            try transactions.withCurrentState { () throws(TablesError) in try parking.allParkedRows() }
         }
     }
 
@@ -151,7 +151,7 @@ extension SharedDatabase {
     /// A conflict stays until it is dismissed, or until any replica writes its values again.
     public var conflicts: [Conflict] {
         get throws(TablesError) {
-            try transactions.withCurrentState { () throws(TablesError) in try parts.conflictLog.conflicts() }
+            try transactions.withCurrentState { () throws(TablesError) in try conflictLog.conflicts() }
         }
     }
 
@@ -166,7 +166,7 @@ extension SharedDatabase {
 
     /// How many conflicts were discarded because the list was full, since all were last dismissed.
     package var discardedConflictCount: Int {
-        get throws(TablesError) { try parts.conflictLog.discardedCount }
+        get throws(TablesError) { try conflictLog.discardedCount }
     }
 
     /// The end of the reason for parking a row whose unique value another row has.

@@ -72,7 +72,7 @@ extension SharedDatabase {
             let awaited = catalog.tables.first { $0.description.presence == .awaited && $0.name.folded == table.folded }
             guard let found = catalog.sharedTable(named: table) ?? awaited else { throw .noTable(table) }
             (found.isShared, found.isRebuilding, found.description.presence) = (false, false, .dropped)
-            try parts.capture.collectLocalChanges(after: try parts.follower.followMigrations())
+            try capture.collectLocalChanges(after: try follower.followMigrations())
         }
     }
 }

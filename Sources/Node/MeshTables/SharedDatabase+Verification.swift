@@ -38,7 +38,7 @@ extension SharedDatabase {
         let missed = try transactions.withCurrentState { () throws(TablesError) in
             var missed: [(table: Int64, key: [SQLValue])] = []
             for table in catalog.tables where table.rival == nil {
-                missed += try parts.capture.differingKeys(of: table).map { (table.id, $0) }
+                missed += try capture.differingKeys(of: table).map { (table.id, $0) }
             }
             return missed
         }
@@ -58,7 +58,7 @@ extension SharedDatabase {
     /// Returns the digests of all shared tables, and the batches that their content reflects.
     package func digests() throws(TablesError) -> (progress: SyncProgress, tables: [TableDigest]) {
         // A deferred change may let a parked row return, which peers have already seen happen.
-        if try transactions.withCurrentState({ () throws(TablesError) in try parts.parking.hasParkedRows
+        if try transactions.withCurrentState({ () throws(TablesError) in try parking.hasParkedRows
         }) {
             try transactions.flushBookkeeping()
         }
@@ -144,12 +144,12 @@ extension SharedDatabase {
             let collector = ChangeCollector(parts)
             for key in keys { collector.rows(of: shared).add(key) }
             try collector.collect()
-            try parts.batchLog.publish()
-            parts.batchLog.markDraftAsRepair()
+            try batchLog.publish()
+            batchLog.markDraftAsRepair()
             for key in keys {
-                guard let row = try parts.store.shownRow(key, of: shared) else { continue }
-                try parts.editor.write(row.state.entries, to: row)
-                parts.store.markChanged(row)
+                guard let row = try store.shownRow(key, of: shared) else { continue }
+                try editor.write(row.state.entries, to: row)
+                store.markChanged(row)
             }
         }
         return keys

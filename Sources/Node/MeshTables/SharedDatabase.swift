@@ -15,19 +15,15 @@ public import MeshCore
 ///
 /// Other applications may write to the file concurrently, with any SQLite library. An instance must be used by one
 /// thread at a time; several instances may open the same file.
-public final class SharedDatabase: DatabasePart {
+public final class SharedDatabase: PartsUser {
     let parts: DatabaseParts
     /// SQLite's `data_version` at the last call of ``hasChanged()``.
     private var polledDataVersion: Int64?
 
-    var file: DatabaseFile { parts.file }
-    var catalog: Catalog { parts.catalog }
-    var transactions: Transactions { parts.transactions }
-
     /// The author ID of this file's batches; a copied or restored file gets a new one, even while it is open.
     public var author: NodeID { parts.clock.author }
     /// How often the file was found to lack batches that it had held, as it does after a restore.
-    package var rewindCount: Int { parts.batchLog.rewindCount }
+    package var rewindCount: Int { batchLog.rewindCount }
 
     /// The settings of the file for work without the write lock; see ``DatabaseFile``.
     package var defersBookkeeping: Bool {
@@ -58,14 +54,12 @@ public final class SharedDatabase: DatabasePart {
         _ path: String, clock: @escaping () -> Instant = SharedDatabase.systemTime
     ) throws(TablesError) {
         let connection: Connection = try Connection(path)
-        try self.init(
-            connection, lost: try LostSidecar(connection), clock: clock,
-            randomNumber: { UInt64.random(in: .min ... .max) })
+        try self.init(connection, lost: try LostSidecar(connection), clock: clock)
     }
 
     /// Opens a database for which the caller has already looked for the copy of a ``LostSidecar``.
     package convenience init(recovered path: String) throws(TablesError) {
-        try self.init(path, clock: Self.systemTime, randomNumber: { UInt64.random(in: .min ... .max) })
+        try self.init(try Connection(path))
     }
 
     /// Opens a database whose author IDs come from the given source.
@@ -79,7 +73,7 @@ public final class SharedDatabase: DatabasePart {
     package convenience init(copyOf path: String) throws(TablesError) {
         let copy = try Connection("")
         try Connection(path, isReadOnly: true).backUp(to: copy)
-        try self.init(copy, clock: Self.systemTime, randomNumber: { UInt64.random(in: .min ... .max) })
+        try self.init(copy)
     }
 
     /// Whether a file is certain to have no bookkeeping, which opening it would add.
@@ -89,17 +83,19 @@ public final class SharedDatabase: DatabasePart {
     }
 
     private init(
-        _ connection: Connection, lost: LostSidecar? = nil, clock: @escaping () -> Instant,
-        randomNumber: @escaping () -> UInt64
+        _ connection: Connection, lost: LostSidecar? = nil, clock: (() -> Instant)? = nil,
+        randomNumber: (() -> UInt64)? = nil
     ) throws(TablesError) {
-        self.parts = try DatabaseParts(connection, wallClock: clock, randomNumber: randomNumber)
+        self.parts = try DatabaseParts(connection)
+        if let clock { parts.clock.wallClock = clock }
+        if let randomNumber { parts.clock.randomNumber = randomNumber }
         // Large batches with random keys touch most pages of two indices; the memory is released afterwards.
         try connection.run("PRAGMA temp_store = MEMORY; PRAGMA cache_size = -65536")
 
-        guard try parts.runner.withReadTransaction(collects: false, { () }) == nil else { return }
+        guard try runner.withReadTransaction(collects: false, { () }) == nil else { return }
         let notes: [(table: Int64, values: [SQLValue])] = try lost?.counterNotes() ?? []
         try transactions.withTransaction { () throws(TablesError) in
-            try parts.conflictLog.listRepeatableIncrements(notes)
+            try conflictLog.listRepeatableIncrements(notes)
         }
     }
 

@@ -5,16 +5,12 @@ import MeshCore
 /// The log is in causal order, and the transaction's version vector covers all of it. A draft is published or rolled
 /// back with its transaction.
 final class BatchLog: DatabasePart {
-    let file: DatabaseFile
-    private let clock: AuthorClock
     private var draft: ChangeWriter = ChangeWriter()
     private var committedProgress: SyncProgress = SyncProgress()
     /// How often the file was found to lack batches that it had held, as it does after a restore.
     private(set) var rewindCount: Int = 0
 
-    init(_ parts: DatabaseParts) { (file, clock) = (parts.file, parts.clock) }
-
-    func resetForTransaction() { draft = ChangeWriter() }
+    override func resetForTransaction() { draft = ChangeWriter() }
 
     func didCommit() {
         invariant(draft.isEmpty, "a committed transaction has published all its writes")

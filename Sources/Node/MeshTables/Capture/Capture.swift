@@ -5,23 +5,10 @@ import MeshCore
 /// Each note is consumed once: the transaction that captures it deletes it, or records its number in the journal. Local
 /// changes are captured before any remote one is merged, so that a merge never overwrites a write that it has not seen.
 final class Capture: DatabasePart {
-    let file: DatabaseFile
-    private let clock: AuthorClock
-    private let batchLog: BatchLog
-    private let catalog: Catalog
-    private let store: RowStore
-    private let restores: InheritedChanges
-    private let scanner: TableScanner
-    private let makeCollector: () -> ChangeCollector
     /// By table ID: what interim triggers have noted.
     private var interimRows: [Int64: TouchedRows] = [:]
 
-    init(_ parts: DatabaseParts) {
-        (file, clock, batchLog, catalog, store) = (parts.file, parts.clock, parts.batchLog, parts.catalog, parts.store)
-        (restores, scanner, makeCollector) = (parts.restores, parts.scanner, parts.makeCollector)
-    }
-
-    func resetForTransaction() { interimRows = [:] }
+    override func resetForTransaction() { interimRows = [:] }
 
     /// Creates a batch of everything that any application has written to this database since the last batch.
     ///
@@ -29,7 +16,7 @@ final class Capture: DatabasePart {
     func collectLocalChanges(after migrations: [Int64: Migration] = [:]) throws(TablesError) {
         invariant(migrations.isEmpty || !transaction.isDeferred, "a migration is captured with the write lock")
         if migrations.isEmpty, try !file.hasNotes() { return }
-        let collector = makeCollector()
+        let collector = ChangeCollector(parts)
         collector.migrations = migrations
         try beginFirstShare(of: try takeNotes(into: collector), in: collector)
         if try collector.redirectInsertions() { _ = try takeNotes(into: collector) }
@@ -63,7 +50,7 @@ final class Capture: DatabasePart {
             }
         }
         try collector.collect()
-        let replaced = makeCollector()
+        let replaced = ChangeCollector(parts)
         for table in catalog.tables {
             let (touched, isMigrated) = (collector.rows(of: table), migrations[table.id] != nil)
             if !touched.touches.isEmpty {

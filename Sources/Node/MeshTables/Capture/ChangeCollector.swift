@@ -2,23 +2,6 @@ import MeshCore
 
 /// Turns the differences between touched rows and what was last shared into entries of the next batch.
 final class ChangeCollector: DatabasePart {
-    let file: DatabaseFile
-    let clock: AuthorClock
-    let catalog: Catalog
-    let idIndex: IDIndex
-    let store: RowStore
-    let conflictLog: ConflictLog
-    let editor: RowEditor
-    let tombstones: Tombstones
-    private let restores: InheritedChanges
-    private let idReuse: ReusedIDs
-    let parking: ParkedRows
-    private let delayedActions: DelayedActions
-    let triggerRunner: TriggerRunner
-    private let keyActions: ForeignKeyActions
-    let renumberer: Renumberer
-    let scanner: TableScanner
-    private let keyChange: (_ former: Table) throws(TablesError) -> KeyChange?
     private(set) var touched: [Int64: TouchedRows] = [:]
     var migrations: [Int64: Migration] = [:]
     /// The version of the row that is being collected.
@@ -52,14 +35,6 @@ final class ChangeCollector: DatabasePart {
     var parkedKeys: [Int64: [(id: EncodedKey, key: [SQLValue])]] = [:]
     /// By table ID: the identities of the parked rows by their other values; `nil` until they are needed.
     var parkedByValues: [Int64: [[SQLValue]: [EncodedKey]]] = [:]
-
-    init(_ parts: DatabaseParts) {
-        (file, clock, catalog, idIndex, store) = (parts.file, parts.clock, parts.catalog, parts.idIndex, parts.store)
-        (conflictLog, editor, tombstones) = (parts.conflictLog, parts.editor, parts.tombstones)
-        (restores, idReuse, parking) = (parts.restores, parts.idReuse, parts.parking)
-        (delayedActions, triggerRunner, keyActions) = (parts.delayedActions, parts.triggerRunner, parts.keyActions)
-        (renumberer, scanner, keyChange) = (parts.renumberer, parts.scanner, parts.keyChange)
-    }
 
     /// Returns the touched rows of a table, to which more can be added.
     func rows(of table: Table) -> TouchedRows {
@@ -108,7 +83,7 @@ final class ChangeCollector: DatabasePart {
             try followLateForeignKeys(of: table, layout)
             try followEarlierRenumberings(of: table, layout)
             try fillParkedRows(of: table, layout)
-            guard let former = migrations[table.id]?.former, let change = try keyChange(former)
+            guard let former = migrations[table.id]?.former, let change = try KeyChange(from: former, in: parts)
             else { continue }
             migrations[former.id] = Migration()
             try collectFormerRows(change)
@@ -317,7 +292,9 @@ final class ChangeCollector: DatabasePart {
         if row.table.isAppendOnly {
             try revert(row, key)
         } else if row.state.isAlive {
-            for former in catalog.tables where row.source != .none { try keyChange(former)?.deleteSource(of: row) }
+            for former in catalog.tables where row.source != .none {
+                try KeyChange(from: former, in: parts)?.deleteSource(of: row)
+            }
             try restores.recordDeletionOfInherited(row)
             if deletedRows[row.table.id] == nil {
                 deletedRows[row.table.id] = []

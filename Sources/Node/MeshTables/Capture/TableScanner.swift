@@ -5,15 +5,6 @@ import MeshCore
 /// Asking for a scan that does not exist yet ends the attempt at the transaction. The next attempt gets the result,
 /// unless anything but noted writes has changed the file meanwhile.
 final class TableScanner: DatabasePart {
-    let file: DatabaseFile
-    private let catalog: Catalog
-    private let store: RowStore
-    private let installer: TriggerInstaller
-
-    init(_ parts: DatabaseParts) {
-        (file, catalog, store, installer) = (parts.file, parts.catalog, parts.store, parts.installer)
-    }
-
     /// Begins to follow a migration, with the scans that still hold.
     func allowScans() throws(TablesError) {
         guard try connection.hasAllBookkeeping, try connection.setting("format") != .null else { return }

@@ -5,11 +5,6 @@ import MeshCore
 /// After ``replaceTriggers(_:)``, exactly the tables that have a layout have triggers, and the signature of each is
 /// that of its current definition.
 final class TriggerInstaller: DatabasePart {
-    let file: DatabaseFile
-    private let catalog: Catalog
-
-    init(_ parts: DatabaseParts) { (file, catalog) = (parts.file, parts.catalog) }
-
     /// Creates the triggers of each table whose definition has changed, and returns those tables.
     ///
     /// Being the youngest, they run before a trigger of the application can end the statement with `RAISE`.

@@ -31,11 +31,6 @@ final class ConflictLog: DatabasePart {
     /// The timestamp of a conflict that no later insertion ends.
     private static let never: HybridLogicalClock.Stamp = HybridLogicalClock.Stamp(.max >> 1)
 
-    let file: DatabaseFile
-    let clock: AuthorClock
-    let catalog: Catalog
-    let store: RowStore
-    private let idIndex: IDIndex
     /// The conflicts whose rows in `mesh_lost_values` this transaction has yet to write; `nil` for all.
     private var unexported: Set<Int64>? = []
     /// The IDs of the tables in which it has renumbered a row.
@@ -45,11 +40,7 @@ final class ConflictLog: DatabasePart {
     private var isKnownEmpty: Bool?
     private var unlisted: [Int64: Set<Int>] = [:]
 
-    init(_ parts: DatabaseParts) {
-        (file, clock, catalog, idIndex, store) = (parts.file, parts.clock, parts.catalog, parts.idIndex, parts.store)
-    }
-
-    func resetForTransaction() {
+    override func resetForTransaction() {
         (unexported, renumberedTables, hasAdded, isKnownEmpty, unlisted) = ([], [], false, nil, [:])
     }
 

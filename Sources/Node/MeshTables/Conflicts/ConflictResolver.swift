@@ -4,23 +4,6 @@ import MeshCore
 ///
 /// Restoring is an ordinary write, which reaches all machines. If a constraint refuses it, the conflict stays.
 final class ConflictResolver: DatabasePart {
-    let file: DatabaseFile
-    private let clock: AuthorClock
-    private let catalog: Catalog
-    private let idIndex: IDIndex
-    private let store: RowStore
-    private let conflictLog: ConflictLog
-    private let editor: RowEditor
-    private let triggerRunner: TriggerRunner
-    private let transactions: Transactions
-    private let makeCollector: () -> ChangeCollector
-
-    init(_ parts: DatabaseParts) {
-        (file, clock, catalog, idIndex, store) = (parts.file, parts.clock, parts.catalog, parts.idIndex, parts.store)
-        (editor, triggerRunner, transactions) = (parts.editor, parts.triggerRunner, parts.transactions)
-        (conflictLog, makeCollector) = (parts.conflictLog, parts.makeCollector)
-    }
-
     /// Replaces the winning value with the losing one, or inserts a deleted row again.
     @_optimize(none)
     func restore(_ conflict: Conflict) throws {
@@ -123,7 +106,7 @@ final class ConflictResolver: DatabasePart {
             try connection.run("SAVEPOINT mesh_trial")
             try triggerRunner.runSilently(RowStatement("INSERT", layout.insertion), values)
             try connection.run("ROLLBACK TO mesh_trial; RELEASE mesh_trial")
-            let collector = makeCollector()
+            let collector = ChangeCollector(parts)
             (collector.version, collector.restoredCounters) = (clock.version(), layout.counters(in: values))
             let tag = clock.randomNumber()
             var entries = [

@@ -4,29 +4,12 @@ import MeshCore
 ///
 /// Databases that do so concurrently keep the same row, and the children of the other one follow it.
 final class DuplicateMerger: DatabasePart {
-    let file: DatabaseFile
-    private let clock: AuthorClock
-    private let catalog: Catalog
-    private let store: RowStore
-    private let conflictLog: ConflictLog
-    private let editor: RowEditor
-    private let parking: ParkedRows
-    private let projector: Projector
-    private let transactions: Transactions
-    private let makeCollector: () -> ChangeCollector
-    private let makeWriter: (Table, TableLayout) -> TableWriter
     /// The rows whose parents this transaction has merged into others.
     private var redirectedRows: Set<Row.Reference> = []
     /// The parked rows to which it has given the values of the visible ones.
     private var promotedRows: Set<Row.Reference> = []
 
-    init(_ parts: DatabaseParts) {
-        (file, clock, catalog, store) = (parts.file, parts.clock, parts.catalog, parts.store)
-        (conflictLog, editor, parking, projector) = (parts.conflictLog, parts.editor, parts.parking, parts.projector)
-        (transactions, makeCollector, makeWriter) = (parts.transactions, parts.makeCollector, parts.makeWriter)
-    }
-
-    func resetForTransaction() { (redirectedRows, promotedRows) = ([], []) }
+    override func resetForTransaction() { (redirectedRows, promotedRows) = ([], []) }
 
     /// Gives the children of each parked row to the row that has its unique value, and deletes it.
     @_optimize(none)
@@ -51,7 +34,7 @@ final class DuplicateMerger: DatabasePart {
     @_optimize(none)
     private func mergeDuplicates(in table: Table, isNamed: Bool) throws(TablesError) -> Int {
         guard let layout = table.writableLayout else { return 0 }
-        let writer = makeWriter(table, layout)
+        let writer = TableWriter(parts, table, layout)
         var (count, outgoing): (Int, Set<EncodedKey>) = (0, [])
         for row in try parking.liveParkedRows(of: table) where row.state.isAlive {
             let target = try writer.target(of: row)
@@ -75,7 +58,7 @@ final class DuplicateMerger: DatabasePart {
     /// Writes the values of the visible row to a parked one, which thereby takes its place and parks it.
     @_optimize(none)
     private func promote(_ parked: TableView.Target, to values: [SQLValue], _ layout: TableLayout) throws(TablesError) {
-        let (row, collector) = (parked.row, makeCollector())
+        let (row, collector) = (parked.row, ChangeCollector(parts))
         collector.version = clock.version()
         let cells = layout.cells.filter { layout.fields[$0].rule == .lastWriterWins }
         if cells.contains(where: { parked.values[$0] != values[$0] }) {
@@ -122,7 +105,7 @@ final class DuplicateMerger: DatabasePart {
     private func redirect(
         _ child: TableView.Target, _ changes: [(field: Int, value: SQLValue)], _ writer: TableView
     ) throws(TablesError) {
-        let (layout, collector) = (writer.layout, makeCollector())
+        let (layout, collector) = (writer.layout, ChangeCollector(parts))
         collector.version = clock.version()
         var (key, origins) = try child.row.id.parts(count: layout.key.count)
         if origins.isEmpty { origins = key.map { _ in 0 } }

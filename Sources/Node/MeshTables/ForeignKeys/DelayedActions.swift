@@ -5,12 +5,6 @@ import MeshCore
 /// Its table may have been unshared, paused or in a rebuild, or a migration had yet to add its table or column. The
 /// marks are stored, and are removed once every table has caught up.
 final class DelayedActions: DatabasePart {
-    let file: DatabaseFile
-    private let clock: AuthorClock
-    private let catalog: Catalog
-
-    init(_ parts: DatabaseParts) { (file, clock, catalog) = (parts.file, parts.clock, parts.catalog) }
-
     // MARK: - Children that wait
 
     /// Whether some stored values are not in the application's tables, and may refer to a parent.

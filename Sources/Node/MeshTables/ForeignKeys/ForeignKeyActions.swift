@@ -37,22 +37,10 @@ struct ParentChange {
 /// Unshared tables get every action. In shared tables, the batch already has what the author's actions did, so only the
 /// children that the author had not seen are left. Those actions leave notes, and are captured as local changes.
 final class ForeignKeyActions: DatabasePart {
-    let file: DatabaseFile
-    private let clock: AuthorClock
-    private let catalog: Catalog
-    private let idIndex: IDIndex
-    private let store: RowStore
-    private let conflictLog: ConflictLog
-    private let triggerRunner: TriggerRunner
     /// By their new key: copies of the orphans whose key has just got a placeholder.
     private var movedOrphans: [Row.Reference: Row] = [:]
 
-    init(_ parts: DatabaseParts) {
-        (file, clock, catalog, idIndex, store) = (parts.file, parts.clock, parts.catalog, parts.idIndex, parts.store)
-        (conflictLog, triggerRunner) = (parts.conflictLog, parts.triggerRunner)
-    }
-
-    func resetForTransaction() { movedOrphans = [:] }
+    override func resetForTransaction() { movedOrphans = [:] }
 
     /// Returns the orphan that an action has just moved to a key, as it was before.
     func orphan(movedTo key: [SQLValue], in table: Table) -> Row? {

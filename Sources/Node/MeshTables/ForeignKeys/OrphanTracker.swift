@@ -5,23 +5,10 @@ import MeshCore
 /// An orphan must not become the child of another row that merely has the id of the one that its author meant. This
 /// type changes no table: it returns a ``ParentChange`` for each case, which ``ForeignKeyActions`` carries out.
 final class OrphanTracker: DatabasePart {
-    let file: DatabaseFile
-    private let batchLog: BatchLog
-    private let catalog: Catalog
-    private let idIndex: IDIndex
-    private let store: RowStore
-    private let conflictLog: ConflictLog
-    private let tombstones: Tombstones
-    private let parking: ParkedRows
     /// By version vector: the identities of the rows that the logged batches outside it delete; a cache.
     private var unseenDeletions: [SyncProgress: Set<EncodedKey>] = [:]
 
-    init(_ parts: DatabaseParts) {
-        (file, batchLog, catalog, idIndex) = (parts.file, parts.batchLog, parts.catalog, parts.idIndex)
-        (store, conflictLog, tombstones, parking) = (parts.store, parts.conflictLog, parts.tombstones, parts.parking)
-    }
-
-    func resetForTransaction() { unseenDeletions = [:] }
+    override func resetForTransaction() { unseenDeletions = [:] }
 
     /// Returns a change for each id by which a changed row has come to refer to the wrong parent.
     ///

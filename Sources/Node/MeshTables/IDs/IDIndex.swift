@@ -5,8 +5,6 @@ import MeshCore
 /// `mesh_numbers` is an index of the `number` entries of the stored rows, from which it can be rebuilt. This type only
 /// records; the ``Renumberer`` decides which rows move. Its queues are empty when a projection ends.
 final class IDIndex: DatabasePart {
-    let file: DatabaseFile
-    private let clock: AuthorClock
     /// The former ids of the rows that this transaction has renumbered, whose children have yet to follow.
     private var formerNumbers: [(table: Table, number: SQLValue)] = []
     /// The ids that rows have just taken although orphans refer to them.
@@ -17,9 +15,7 @@ final class IDIndex: DatabasePart {
     private var knownToHaveNumbers: Bool?
     private var missingIDs: Set<String>?
 
-    init(_ parts: DatabaseParts) { (file, clock) = (parts.file, parts.clock) }
-
-    func resetForTransaction() {
+    override func resetForTransaction() {
         (formerNumbers, reusedIDs, rowsWithUsedIDs) = ([], [], [])
         (knownToHaveNumbers, missingIDs) = (nil, nil)
     }

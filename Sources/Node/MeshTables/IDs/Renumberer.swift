@@ -9,21 +9,8 @@ import MeshCore
 /// that both rows of a collision move, and no row moves to a lower id, above which SQLite would go on choosing.
 /// It may also sort by id, so the later rows of the same author move too, and keep their order.
 final class Renumberer: DatabasePart {
-    let file: DatabaseFile
-    private let clock: AuthorClock
-    let batchLog: BatchLog
-    private let catalog: Catalog
-    let idIndex: IDIndex
-    let store: RowStore
-    private let conflictLog: ConflictLog
-    private let editor: RowEditor
     /// False for the temporary copy of a backup, whose rows must get exactly the ids that they have elsewhere.
     var keepsOrder: Bool = true
-
-    init(_ parts: DatabaseParts) {
-        (file, clock, batchLog, catalog) = (parts.file, parts.clock, parts.batchLog, parts.catalog)
-        (idIndex, store, conflictLog, editor) = (parts.idIndex, parts.store, parts.conflictLog, parts.editor)
-    }
 
     /// Rebuilds the index of renumbered rows.
     func restoreNumbers() throws(TablesError) {

@@ -13,20 +13,10 @@ struct DoubtfulRows {
 /// That is only in question if no trigger saw what happened. A wrong decision deletes nothing in other databases. Rows
 /// that count as updated but may be new are *doubtful*, and concurrent changes to them are listed as conflicts.
 final class ReusedIDs: DatabasePart {
-    let file: DatabaseFile
-    private let clock: AuthorClock
-    private let catalog: Catalog
-    private let store: RowStore
-    private let conflictLog: ConflictLog
     /// By table ID: a cache for one transaction.
     private var knownDoubts: [Int64: DoubtfulRows?] = [:]
 
-    init(_ parts: DatabaseParts) {
-        (file, clock, catalog, store) = (parts.file, parts.clock, parts.catalog, parts.store)
-        conflictLog = parts.conflictLog
-    }
-
-    func resetForTransaction() { knownDoubts = [:] }
+    override func resetForTransaction() { knownDoubts = [:] }
 
     /// Gives new origins to the rows that have probably taken the automatic ids of deleted ones.
     ///

@@ -5,25 +5,6 @@ import MeshCore
 /// A batch whose dependencies are missing waits in `mesh_waiting`. Merging only marks rows as changed; the
 /// ``Projector`` then writes them to their tables.
 final class Merger: DatabasePart {
-    let file: DatabaseFile
-    private let clock: AuthorClock
-    private let batchLog: BatchLog
-    private let catalog: Catalog
-    let store: RowStore
-    private let conflictLog: ConflictLog
-    private let editor: RowEditor
-    private let tombstones: Tombstones
-    private let restores: InheritedChanges
-    private let idReuse: ReusedIDs
-    let matcher: SchemaMatcher
-    private let makeWriter: (Table, TableLayout) -> TableWriter
-
-    init(_ parts: DatabaseParts) {
-        (file, clock, batchLog, catalog, store) = (parts.file, parts.clock, parts.batchLog, parts.catalog, parts.store)
-        (conflictLog, editor, tombstones) = (parts.conflictLog, parts.editor, parts.tombstones)
-        (restores, idReuse, matcher, makeWriter) = (parts.restores, parts.idReuse, parts.matcher, parts.makeWriter)
-    }
-
     /// Whether a batch was applied before.
     ///
     /// If two files wrote under one author ID, the version vector covers batches that were not.
@@ -154,7 +135,7 @@ final class Merger: DatabasePart {
                 layout.key.count > 1 ? true : try !row.id.hasOrigin
             {
                 if writer?.table !== row.table {
-                    writer = makeWriter(row.table, layout)
+                    writer = TableWriter(parts, row.table, layout)
                     transaction.touchedTables.insert(row.table.id)
                 }
                 if try writer?.insertAtOnce(entries, into: row) == true { return }

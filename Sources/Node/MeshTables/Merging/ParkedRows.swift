@@ -5,18 +5,10 @@ import MeshCore
 /// A parked row keeps merging. It is tried again whenever its table, or one that a foreign key connects to it, changes.
 /// Only a transaction with the write lock parks or returns a row; ``TableWriter`` decides which.
 final class ParkedRows: DatabasePart {
-    let file: DatabaseFile
-    private let catalog: Catalog
-    private let idIndex: IDIndex
-    private let store: RowStore
     /// The rows that have just entered their table, and whose parents may have been deleted while they were absent.
     private(set) var returnedRows: [Row] = []
 
-    init(_ parts: DatabaseParts) {
-        (file, catalog, idIndex, store) = (parts.file, parts.catalog, parts.idIndex, parts.store)
-    }
-
-    func resetForTransaction() { returnedRows = [] }
+    override func resetForTransaction() { returnedRows = [] }
 
     func noteReturn(of row: Row) { returnedRows.append(row) }
 

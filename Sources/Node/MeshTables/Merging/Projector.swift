@@ -15,31 +15,6 @@ struct TableLink {
 /// A table's content is a function of the stored rows and the schema, so it does not depend on the order of arrival.
 /// When ``project()`` returns, each changed row is saved, and is in its table, parked, or in a table marked as behind.
 final class Projector: DatabasePart {
-    let file: DatabaseFile
-    private let batchLog: BatchLog
-    private let catalog: Catalog
-    private let idIndex: IDIndex
-    private let store: RowStore
-    private let parking: ParkedRows
-    private let orphanTracker: OrphanTracker
-    private let delayedActions: DelayedActions
-    private let triggerRunner: TriggerRunner
-    private let keyActions: ForeignKeyActions
-    private let renumberer: Renumberer
-    private let scanner: TableScanner
-    private let capture: Capture
-    private let unshownRows: UnshownRows
-    private let makeWriter: (Table, TableLayout) -> TableWriter
-    private let keyChange: (_ former: Table) throws(TablesError) -> KeyChange?
-
-    init(_ parts: DatabaseParts) {
-        (file, batchLog, catalog, idIndex) = (parts.file, parts.batchLog, parts.catalog, parts.idIndex)
-        (store, parking, orphanTracker) = (parts.store, parts.parking, parts.orphanTracker)
-        (delayedActions, triggerRunner, keyActions) = (parts.delayedActions, parts.triggerRunner, parts.keyActions)
-        (renumberer, scanner, capture) = (parts.renumberer, parts.scanner, parts.capture)
-        (unshownRows, makeWriter, keyChange) = (parts.unshownRows, parts.makeWriter, parts.keyChange)
-    }
-
     /// Makes the tables show the transaction's changed rows.
     func project() throws(TablesError) {
         invariant(!transaction.isDeferred, "tables are written under the write lock")
@@ -47,7 +22,7 @@ final class Projector: DatabasePart {
         while true {
             try batchLog.publish()
             try addRowsOfBehindTables()
-            for table in catalog.tables { try keyChange(table)?.forwardChanges() }
+            for table in catalog.tables { try KeyChange(from: table, in: parts)?.forwardChanges() }
             // The rest writes the application's tables, which a rehearsal cannot do, so the row limit ends here.
             transaction.rowLimit = nil
             try parking.addParkedRows()
@@ -101,7 +76,7 @@ final class Projector: DatabasePart {
             if let layout = table.writableLayout {
                 try parking.noteParkedChildren(
                     of: rows.filter { !$0.state.isAlive && $0.remoteContext != nil }, in: table)
-                writers.append(makeWriter(table, layout))
+                writers.append(TableWriter(parts, table, layout))
                 try writers.last?.prepare(rows)
             } else {
                 table.isBehind = true
@@ -190,7 +165,7 @@ extension Projector {
                     }
                 }
                 if references.isEmpty { continue }
-                let child = writers.first { $0.table === link.child } ?? makeWriter(link.child, layout)
+                let child = writers.first { $0.table === link.child } ?? TableWriter(parts, link.child, layout)
                 if !writers.contains(where: { $0 === child }) { writers.append(child) }
                 let found = try keyActions.children(
                     of: references, at: link.parentFields, in: definition, link.key, layout.definition)

@@ -4,24 +4,6 @@ import MeshCore
 ///
 /// A batch is applied atomically, unless the database works in slices and it is part of a first exchange or migration.
 final class Receiver: DatabasePart {
-    let file: DatabaseFile
-    private let longValues: LongValueStore
-    private let catalog: Catalog
-    private let store: RowStore
-    private let restores: InheritedChanges
-    private let matcher: SchemaMatcher
-    private let merger: Merger
-    private let snapshots: Snapshots
-    private let runner: TransactionRunner
-    private let longMerge: LongMerge
-    private let transactions: Transactions
-
-    init(_ parts: DatabaseParts) {
-        (file, longValues, catalog, store) = (parts.file, parts.longValues, parts.catalog, parts.store)
-        (restores, matcher, merger, snapshots) = (parts.restores, parts.matcher, parts.merger, parts.snapshots)
-        (runner, longMerge, transactions) = (parts.runner, parts.longMerge, parts.transactions)
-    }
-
     /// Applies batches from other databases, each atomically.
     func apply(_ batches: [Batch]) throws(TablesError) {
         if file.worksInSlices, !batches.isEmpty {

@@ -8,22 +8,6 @@ typealias FreedRow = (table: Int64, id: EncodedKey, entries: [Entry])
 /// A merge keeps the local changes that the snapshot lacks, and deletes the rows that its sender has deleted and freed.
 /// Afterwards the version vector covers the snapshot's.
 final class Snapshots: DatabasePart {
-    let file: DatabaseFile
-    private let clock: AuthorClock
-    private let batchLog: BatchLog
-    private let catalog: Catalog
-    private let idIndex: IDIndex
-    private let store: RowStore
-    private let conflictLog: ConflictLog
-    private let tombstones: Tombstones
-    private let merger: Merger
-
-    init(_ parts: DatabaseParts) {
-        (file, clock, batchLog, catalog) = (parts.file, parts.clock, parts.batchLog, parts.catalog)
-        (idIndex, store, conflictLog, tombstones) = (parts.idIndex, parts.store, parts.conflictLog, parts.tombstones)
-        merger = parts.merger
-    }
-
     func snapshot(of tables: [Table], _ furtherRows: [Row] = []) throws(TablesError) -> Bytes {
         var header = WireWriter()
         header.byte(Batch.version)

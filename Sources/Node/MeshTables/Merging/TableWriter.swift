@@ -4,17 +4,6 @@ import MeshCore
 final class TableWriter: DatabasePart {
     typealias Target = TableView.Target
 
-    let file: DatabaseFile
-    private let clock: AuthorClock
-    private let catalog: Catalog
-    private let idIndex: IDIndex
-    let store: RowStore
-    private let conflictLog: ConflictLog
-    private let editor: RowEditor
-    private let tombstones: Tombstones
-    private let parking: ParkedRows
-    private let orphanTracker: OrphanTracker
-    let triggerRunner: TriggerRunner
     let view: TableView
     let table: Table
     let layout: TableLayout
@@ -36,16 +25,13 @@ final class TableWriter: DatabasePart {
     private var parentChanges: [ParentChange] = []
 
     init(_ parts: DatabaseParts, _ table: Table, _ layout: TableLayout) {
-        (file, clock, catalog, idIndex, store) = (parts.file, parts.clock, parts.catalog, parts.idIndex, parts.store)
-        (conflictLog, editor, tombstones, parking) = (parts.conflictLog, parts.editor, parts.tombstones, parts.parking)
-        (orphanTracker, triggerRunner) = (parts.orphanTracker, parts.triggerRunner)
-        self.view = store.view(of: table, layout)
+        self.view = parts.store.view(of: table, layout)
         self.table = table
         self.layout = layout
         self.insertion = RowStatement("INSERT", layout.insertion)
         self.deletion = RowStatement("DELETE", "FROM \(layout.quotedName) WHERE \(layout.keyCondition)")
-        let name = table.name.folded
-        self.isParent = catalog.foreignKeys.contains { $0.parent == name }
+        self.isParent = parts.catalog.foreignKeys.contains { $0.parent == table.name.folded }
+        super.init(parts)
     }
 
     func target(of row: Row) throws(TablesError) -> Target {

@@ -19,11 +19,6 @@ struct RowStatement {
 /// shared tables is skipped, because the batch already contains what the author's triggers wrote. A trigger cannot
 /// refuse a remote change; only the table's own constraints can.
 final class TriggerRunner: DatabasePart {
-    let file: DatabaseFile
-    private let catalog: Catalog
-
-    init(_ parts: DatabaseParts) { (file, catalog) = (parts.file, parts.catalog) }
-
     private static let events: [String] = ["INSERT", "UPDATE", "DELETE"]
     /// The number of rollbacks by the triggers of one table after which a transaction does without them.
     private static let rollbackLimit: Int = 8

@@ -13,12 +13,6 @@ struct SampledRow {
 /// It changes no bookkeeping, and logs each decision that rests on values. In doubt a column counts as new, which loses
 /// nothing, whereas a wrong match would mix two columns.
 final class ColumnRecognizer: DatabasePart {
-    let file: DatabaseFile
-    private let store: RowStore
-    private let tableRecognizer: TableRecognizer
-
-    init(_ parts: DatabaseParts) { (file, store, tableRecognizer) = (parts.file, parts.store, parts.tableRecognizer) }
-
     /// Returns the ID that each column had before, or `nil` if the primary key has changed.
     ///
     /// - Parameter tracked: The current names of the former columns; `nil` if the table has lost its triggers.

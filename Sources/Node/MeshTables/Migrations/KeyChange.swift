@@ -6,21 +6,14 @@ import MeshCore
 /// Each of them is a *copy* of a row of the former record, to which computers that have not migrated go on writing.
 /// Every computer keeps its copies up to date with those writes. Copies have the lowest rank of a real value, so they
 /// neither add up nor beat what is written under the new key. The value of their insertion is the former identity.
-struct KeyChange: DatabasePart {
+struct KeyChange: PartsUser {
     /// The identity and last state of a copy whose row has got another key.
     private typealias Moved = (id: EncodedKey, state: RowState)
 
     /// The name of a column of the former record, whose shown value is the identity of the row's copy.
     private static let linkName: String = "mesh_copy"
 
-    let file: DatabaseFile
-    private let clock: AuthorClock
-    let catalog: Catalog
-    let idIndex: IDIndex
-    let store: RowStore
-    private let conflictLog: ConflictLog
-    let editor: RowEditor
-    private let tombstones: Tombstones
+    let parts: DatabaseParts
     let former: Table
     let table: Table
     let layout: TableLayout
@@ -48,8 +41,7 @@ struct KeyChange: DatabasePart {
             let table = parts.catalog.table(try parts.file.connection.setting("successor \(former.id)").integer ?? 0),
             let layout = table.layout
         else { return nil }
-        (file, clock, catalog, idIndex, store) = (parts.file, parts.clock, parts.catalog, parts.idIndex, parts.store)
-        (conflictLog, editor, tombstones) = (parts.conflictLog, parts.editor, parts.tombstones)
+        self.parts = parts
         (self.former, self.table, self.layout, self.link) = (former, table, layout, link)
         self.sources = layout.fields.map { field in
             let names = table.columns[field.id].names

@@ -5,12 +5,8 @@ import MeshCore
 /// A rename leaves no trace in a table without triggers, and the rows may have changed beyond recognition. Such a table
 /// or column is *unconfirmed*. Its first values were shared with a low rank, and would lose against those under its
 /// former name. The ones that differ from what it held under that name were really writes, and are sent again as such.
-struct LateRename: DatabasePart {
-    let file: DatabaseFile
-    private let catalog: Catalog
-    private let store: RowStore
-    private let conflictLog: ConflictLog
-    private let editor: RowEditor
+struct LateRename: PartsUser {
+    let parts: DatabaseParts
     private let table: Table
     /// The author of the first values.
     private let author: NodeID
@@ -32,18 +28,16 @@ struct LateRename: DatabasePart {
     }
 
     /// Returns `nil` unless the column or table is unconfirmed.
-    init?(_ column: Int, of table: Table, _ collector: ChangeCollector) throws(TablesError) {
-        let author = try collector.connection.setting(Self.setting(column, of: table))
+    init?(_ column: Int, of table: Table, in parts: DatabaseParts) throws(TablesError) {
+        let author = try parts.file.connection.setting(Self.setting(column, of: table))
         guard author != .null else { return nil }
-        self.init(replacementIn: table, by: NodeID(author.unsigned), collector)
+        self.init(replacementIn: table, by: NodeID(author.unsigned), in: parts)
         self.isCopy = false
     }
 
     /// Prepares for a column that this database has filled, and that has then taken the name of a dropped one.
-    init(replacementIn table: Table, by author: NodeID, _ collector: ChangeCollector) {
-        (file, catalog, store) = (collector.file, collector.catalog, collector.store)
-        (conflictLog, editor) = (collector.conflictLog, collector.editor)
-        (self.table, self.author, self.collector) = (table, author, collector)
+    init(replacementIn table: Table, by author: NodeID, in parts: DatabaseParts) {
+        (self.parts, self.table, self.author, self.collector) = (parts, table, author, ChangeCollector(parts))
     }
 
     func confirm(_ column: Int) throws(TablesError) {

@@ -5,23 +5,6 @@ import MeshCore
 /// It runs under the write lock or in a ``Rehearsal``, before any note is captured. It returns a ``Migration`` for each
 /// table whose rows may have changed without notes, which ``Capture`` must compare in the same transaction.
 final class MigrationFollower: DatabasePart {
-    let file: DatabaseFile
-    private let clock: AuthorClock
-    private let batchLog: BatchLog
-    private let catalog: Catalog
-    private let store: RowStore
-    private let installer: TriggerInstaller
-    private let tableRecognizer: TableRecognizer
-    private let columnRecognizer: ColumnRecognizer
-    private let matcher: SchemaMatcher
-    private let makeCollector: () -> ChangeCollector
-
-    init(_ parts: DatabaseParts) {
-        (file, clock, batchLog, catalog, store) = (parts.file, parts.clock, parts.batchLog, parts.catalog, parts.store)
-        (installer, tableRecognizer) = (parts.installer, parts.tableRecognizer)
-        (columnRecognizer, matcher, makeCollector) = (parts.columnRecognizer, parts.matcher, parts.makeCollector)
-    }
-
     /// Updates the records and triggers of the shared tables.
     ///
     /// - Parameter requests: The rules of the tables that are about to be shared, by ID.
@@ -278,7 +261,7 @@ extension MigrationFollower {
         if table.columns[id].rule == .lastWriterWins { table.setRule(table.columns[dropped].rule, of: id) }
         try matcher.absorb(
             column: dropped, into: id, of: table,
-            replacement: LateRename(replacementIn: table, by: clock.author, makeCollector()))
+            replacement: LateRename(replacementIn: table, by: clock.author, in: parts))
         let name = "\(table.name).\(table.columns[id].names.current)"
         notify("\(name) continues the dropped column of that name; values that differ are sent as updates")
     }

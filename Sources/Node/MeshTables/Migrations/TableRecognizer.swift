@@ -16,16 +16,6 @@ struct Overlap {
 /// No two records get the same table. Where the evidence is ambiguous, the table counts as absent or is paused, and the
 /// operator is told; neither deletes a row on another machine.
 final class TableRecognizer: DatabasePart {
-    let file: DatabaseFile
-    private let clock: AuthorClock
-    private let batchLog: BatchLog
-    private let catalog: Catalog
-    private let store: RowStore
-
-    init(_ parts: DatabaseParts) {
-        (file, clock, batchLog, catalog, store) = (parts.file, parts.clock, parts.batchLog, parts.catalog, parts.store)
-    }
-
     private static let tableNames: String = "SELECT json_group_array(name) FROM sqlite_schema WHERE type = 'table'"
 
     /// Remembers which tables exist, so that an older copy of a table is not taken for its successor.

@@ -19,22 +19,6 @@ package struct Reversion {
 /// The writes come from a temporary copy of the backup in which each row has its present id, so a row that both have is
 /// updated in its place, and keeps its children in unshared tables. The backup itself is never written.
 final class BackupReverter: DatabasePart {
-    let file: DatabaseFile
-    private let catalog: Catalog
-    private let idIndex: IDIndex
-    private let store: RowStore
-    private let conflictLog: ConflictLog
-    private let editor: RowEditor
-    private let parking: ParkedRows
-    private let renumberer: Renumberer
-    private let transactions: Transactions
-
-    init(_ parts: DatabaseParts) {
-        (file, catalog, idIndex, store) = (parts.file, parts.catalog, parts.idIndex, parts.store)
-        (conflictLog, editor, parking, renumberer) = (parts.conflictLog, parts.editor, parts.parking, parts.renumberer)
-        transactions = parts.transactions
-    }
-
     /// How often the tables are compared; the application's triggers and `OR REPLACE` can undo an earlier write.
     private static let revertPasses: Int = 4
 

@@ -6,12 +6,6 @@ import MeshCore
 /// may have changed the row further or never sent it, and without triggers a change may also be from after the restore.
 /// Each such change therefore stays recorded until a batch of the original confirms it, or it is listed as a conflict.
 final class InheritedChanges: DatabasePart {
-    let file: DatabaseFile
-    private let clock: AuthorClock
-    private let catalog: Catalog
-    private let store: RowStore
-    private let conflictLog: ConflictLog
-    private let editor: RowEditor
     /// A cache for one transaction.
     private var knownToHaveRows: Bool?
     /// Whether this transaction has added an inherited change.
@@ -19,12 +13,7 @@ final class InheritedChanges: DatabasePart {
     /// The origins of inherited rows that were duplicates, and of the rows that have taken their place.
     private var replacedOrigins: [UInt64: UInt64] = [:]
 
-    init(_ parts: DatabaseParts) {
-        (file, clock, catalog, store) = (parts.file, parts.clock, parts.catalog, parts.store)
-        (conflictLog, editor) = (parts.conflictLog, parts.editor)
-    }
-
-    func resetForTransaction() { (knownToHaveRows, hasNewRows, replacedOrigins) = (nil, false, [:]) }
+    override func resetForTransaction() { (knownToHaveRows, hasNewRows, replacedOrigins) = (nil, false, [:]) }
 
     private static let explanation: String =
         "the restored or copied file had a change that its original does not confirm"

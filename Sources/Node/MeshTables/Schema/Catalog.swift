@@ -5,7 +5,6 @@ import MeshCore
 /// Records are never removed or renumbered, so a table ID in any other bookkeeping stays valid. They are cached between
 /// transactions, and are loaded again after a rollback, a migration, or a change by another process.
 final class Catalog: DatabasePart {
-    let file: DatabaseFile
     private(set) var tables: [Table] = []
     /// By table ID: the stored form of each record.
     private(set) var storedTables: [Int64: Bytes] = [:]
@@ -13,8 +12,6 @@ final class Catalog: DatabasePart {
     private(set) var links: [TableLink] = []
     /// SQLite's `schema_version` and the revision of `mesh_tables` when the records were loaded.
     private(set) var loadedSchema: (version: Int64, revision: SQLValue)?
-
-    init(_ parts: DatabaseParts) { file = parts.file }
 
     /// Makes the next transaction load the records again.
     func invalidate() { loadedSchema = nil }

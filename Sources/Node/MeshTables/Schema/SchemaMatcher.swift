@@ -42,23 +42,6 @@ struct TableMapping {
 /// Where one column or table has taken the name of another, the tokens that earlier matches have exchanged decide.
 /// What matches nothing is stored as awaited, so no change ever has to wait as a whole.
 final class SchemaMatcher: DatabasePart {
-    let file: DatabaseFile
-    private let batchLog: BatchLog
-    private let catalog: Catalog
-    private let store: RowStore
-    private let conflictLog: ConflictLog
-    private let editor: RowEditor
-    private let delayedActions: DelayedActions
-    private let tableRecognizer: TableRecognizer
-    private let makeCollector: () -> ChangeCollector
-
-    init(_ parts: DatabaseParts) {
-        conflictLog = parts.conflictLog
-        (file, batchLog, catalog, store) = (parts.file, parts.batchLog, parts.catalog, parts.store)
-        (editor, delayedActions, tableRecognizer) = (parts.editor, parts.delayedActions, parts.tableRecognizer)
-        makeCollector = parts.makeCollector
-    }
-
     /// - Parameter others: The descriptions that have arrived from the same sender together with this one.
     func mapping(for remote: TableDescription, among others: [TableDescription] = []) throws(TablesError)
         -> TableMapping
@@ -290,7 +273,7 @@ final class SchemaMatcher: DatabasePart {
         let isFormerTable = try tableRecognizer.mayContinue(source, as: table.description.names)
         try retire(source)
         table.isBehind = true
-        if isFormerTable, let rename = try LateRename(Entry.wholeRow, of: table, makeCollector()) {
+        if isFormerTable, let rename = try LateRename(Entry.wholeRow, of: table, in: parts) {
             notify("a peer shows that \(table.name) is \(source.name) renamed")
             return try rename.join(rows.map(mapping.local), columns: mapping.columns)
         }
@@ -304,7 +287,7 @@ final class SchemaMatcher: DatabasePart {
     /// - Parameter replacement: Corrects the values of a column that the application has copied from the source.
     func absorb(column source: Int, into id: Int, of table: Table, replacement: LateRename? = nil) throws(TablesError) {
         let mapping = TableMapping(table: table, columns: table.columns.indices.map { $0 == source ? id : nil })
-        let rename = try LateRename(id, of: table, makeCollector())
+        let rename = try LateRename(id, of: table, in: parts)
         table.isBehind = true
         try conflictLog.moveConflicts(ofColumn: source, to: id, of: table)
         for row in try store.allRows(of: table) where !row.state[source].isEmpty {

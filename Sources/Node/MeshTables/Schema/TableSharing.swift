@@ -4,29 +4,6 @@ import MeshCore
 ///
 /// A request that is already met changes nothing and takes no write lock. A refused one shares no table at all.
 final class TableSharing: DatabasePart {
-    let file: DatabaseFile
-    private let longValues: LongValueStore
-    private let clock: AuthorClock
-    private let catalog: Catalog
-    private let idIndex: IDIndex
-    private let store: RowStore
-    private let conflictLog: ConflictLog
-    private let capture: Capture
-    private let tableRecognizer: TableRecognizer
-    private let matcher: SchemaMatcher
-    private let follower: MigrationFollower
-    private let snapshots: Snapshots
-    private let longMerge: LongMerge
-    private let transactions: Transactions
-
-    init(_ parts: DatabaseParts) {
-        conflictLog = parts.conflictLog
-        (file, longValues, clock, catalog) = (parts.file, parts.longValues, parts.clock, parts.catalog)
-        (idIndex, store, capture, tableRecognizer) = (parts.idIndex, parts.store, parts.capture, parts.tableRecognizer)
-        (matcher, follower, snapshots, longMerge) = (parts.matcher, parts.follower, parts.snapshots, parts.longMerge)
-        transactions = parts.transactions
-    }
-
     /// Starts sharing tables, including their existing rows, which lose against any write that another database made.
     @_optimize(none)
     func share(_ tables: [SharedTable]) throws(TablesError) {

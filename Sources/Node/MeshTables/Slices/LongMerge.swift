@@ -7,27 +7,6 @@ import MeshCore
 ///
 /// The long batch of a migration goes the same way, for the values that change nothing in the application's tables.
 final class LongMerge: DatabasePart {
-    let file: DatabaseFile
-    private let longValues: LongValueStore
-    private let clock: AuthorClock
-    private let batchLog: BatchLog
-    private let catalog: Catalog
-    private let store: RowStore
-    private let parking: ParkedRows
-    private let orphanTracker: OrphanTracker
-    private let delayedActions: DelayedActions
-    private let merger: Merger
-    private let snapshots: Snapshots
-    private let runner: TransactionRunner
-    private let keyChange: (_ former: Table) throws(TablesError) -> KeyChange?
-
-    init(_ parts: DatabaseParts) {
-        (file, longValues, clock, batchLog) = (parts.file, parts.longValues, parts.clock, parts.batchLog)
-        (catalog, store, parking, orphanTracker) = (parts.catalog, parts.store, parts.parking, parts.orphanTracker)
-        (delayedActions, merger, snapshots) = (parts.delayedActions, parts.merger, parts.snapshots)
-        (runner, keyChange) = (parts.runner, parts.keyChange)
-    }
-
     private enum Source {
         case batch(Batch)
         case snapshot(Snapshot)
@@ -140,7 +119,7 @@ final class LongMerge: DatabasePart {
             let row = try store.row(change.id, of: mapping.table)
             guard row.state.isAlive, store.changedRow(row.id, of: row.table) == nil else { return true }
             // The rows of a former primary key are shown through their copies.
-            guard let view = views[change.table] else { return try keyChange(row.table) != nil }
+            guard let view = views[change.table] else { return try KeyChange(from: row.table, in: parts) != nil }
             row.state.join(mapping.local(change.entries))
             return try !view.isCurrent(row)
         }

@@ -27,10 +27,6 @@ extension Connection {
 ///
 /// The caller must have no transaction open. A crash leaves at most unused parts, which ``removeUnusedParts()`` frees.
 final class LongValueStore: DatabasePart {
-    let file: DatabaseFile
-
-    init(_ parts: DatabaseParts) { file = parts.file }
-
     /// Writes each part of a value in a transaction of its own; `nil` if the value is short.
     func storeParts(of bytes: Bytes) throws(TablesError) -> LongValue? {
         guard bytes.count > file.pace.partSize else { return nil }

@@ -4,7 +4,7 @@ import MeshCore
 ///
 /// It counts as having happened when the copy was made. That is sound because it writes no table of the application,
 /// and triggers note all later writes. Rows that it would have shown are listed as *unshown* instead.
-struct Rehearsal {
+struct Rehearsal: PartsUser {
     enum Outcome<Result> {
         case committed(Result)
         /// The application has migrated again.
@@ -18,15 +18,13 @@ struct Rehearsal {
     /// Names a random number in `mesh_state`, which every ordinary transaction removes to invalidate the rehearsal.
     static let setting: String = "rehearsal"
 
-    private let runner: TransactionRunner
-    private let file: DatabaseFile
+    let parts: DatabaseParts
     private let copy: PrivateCopy
     private let token: SQLValue
     /// When the copy was made, by the database's clock and by that of the notes.
     private let time: (wall: Instant, system: Instant)
-    private let transaction: Transaction = Transaction()
+    private let rehearsed: Transaction = Transaction()
     private var sidecar: Sidecar.Content?
-    private var connection: Connection { file.connection }
 
     /// - Parameters:
     ///   - attempt: The one that was too long; later writes must not undo what it has recognized.
@@ -51,7 +49,7 @@ struct Rehearsal {
             let result: Result?
             do throws(TablesError) {
                 guard let begun = try Rehearsal(runner) else { return .overtaken }
-                (rehearsal, begun.transaction.overlaps) = (begun, attempt.overlaps)
+                (rehearsal, begun.rehearsed.overlaps) = (begun, attempt.overlaps)
                 result = try rehearsal.perform(body)
             } catch {
                 guard case .sqlite(_, let message, _) = error else { throw error }
@@ -85,7 +83,7 @@ struct Rehearsal {
         try file.begin("BEGIN", Transaction())
         defer { file.end() }
         let system = SharedDatabase.systemTime()
-        (self.runner, self.file, self.token) = (runner, file, try connection.setting(Self.setting))
+        (self.parts, self.token) = (runner.parts, try connection.setting(Self.setting))
         guard token != .null, file.overlay == nil, try !file.hasPartsToReplay else { return nil }
         self.time = (runner.clock.wallClock(), system)
         file.sidecar.reload()
@@ -95,18 +93,18 @@ struct Rehearsal {
     /// Returns `nil` if a shared table turns out to have had no triggers when the copy was made.
     private mutating func perform<Result>(_ body: () throws(TablesError) -> Result) throws(TablesError) -> Result? {
         let original = (file.connection, file.hooks, file.journal, file.sidecar)
-        let (wallClock, timeOfWrite, now) = (runner.clock.wallClock, runner.clock.timeOfWrite, time.wall)
+        let (wallClock, timeOfWrite, now) = (clock.wallClock, clock.timeOfWrite, time.wall)
         defer {
             sidecar = file.sidecar.content
             (file.connection, file.hooks, file.journal, file.sidecar) = original
-            (runner.clock.wallClock, runner.clock.timeOfWrite) = (wallClock, timeOfWrite)
+            (clock.wallClock, clock.timeOfWrite) = (wallClock, timeOfWrite)
         }
         (file.connection, file.hooks, file.journal) = (copy.connection, copy.hooks, nil)
         file.sidecar.isDetached = true
-        runner.catalog.invalidate()
+        catalog.invalidate()
         // The clock stops at the time of the copy; a later batch would force later timestamps on the writes since.
-        (runner.clock.wallClock, runner.clock.timeOfWrite) = ({ now }, { note, _ in timeOfWrite(note, wallClock()) })
-        (file.transaction, transaction.triggersOfOriginal) = (transaction, copy.triggers)
+        (clock.wallClock, clock.timeOfWrite) = ({ now }, { note, _ in timeOfWrite(note, wallClock()) })
+        (file.transaction, rehearsed.triggersOfOriginal) = (rehearsed, copy.triggers)
         try copy.connection.run("BEGIN")
         do throws(TablesError) {
             return .some(try body())
@@ -119,19 +117,19 @@ struct Rehearsal {
     private func installInterimTriggers() throws(TablesError) -> Bool {
         try file.begin("BEGIN IMMEDIATE", Transaction())
         defer { file.end() }
-        guard try copy.matches(connection, in: runner.catalog.tables) else { return false }
-        try runner.installer.installInterimTriggers(on: runner.catalog.tables)
+        guard try copy.matches(connection, in: catalog.tables) else { return false }
+        try installer.installInterimTriggers(on: catalog.tables)
         try connection.run("COMMIT")
         return true
     }
 
     @_optimize(none)
     private func commit<Result>(_ result: Result) throws(TablesError) -> Outcome<Result> {
-        guard !transaction.needsLock, try copy.hasOnlyBookkeepingWrites else {
+        guard !rehearsed.needsLock, try copy.hasOnlyBookkeepingWrites else {
             return .impossible(reason: "rows had to get other ids together with a long migration or transaction")
         }
-        guard try copy.matches(connection, in: runner.catalog.tables) else { return .outdated }
-        let log = try RedoLog(in: runner.longValues)
+        guard try copy.matches(connection, in: catalog.tables) else { return .outdated }
+        let log = try RedoLog(in: longValues)
         try copy.addWrites(to: log)
         var failure: Outcome<Result> = .overtaken
         func prepare() throws(TablesError) -> Bool {
@@ -139,14 +137,14 @@ struct Rehearsal {
                 try connection.has(note: copy.lastNote)
             else { return false }
             failure = .outdated
-            guard try copy.matches(connection, in: runner.catalog.tables) else { return false }
+            guard try copy.matches(connection, in: catalog.tables) else { return false }
             try promoteInterimNotes()
-            for statement in transaction.schemaChanges { try connection.run(statement) }
+            for statement in rehearsed.schemaChanges { try connection.run(statement) }
             return true
         }
         func finish() throws(TablesError) {
             if let sidecar, sidecar != file.sidecar.content { file.sidecar.save(sidecar) }
-            file.transaction = transaction
+            file.transaction = rehearsed
             try runner.finish(collectedUntil: time.system)
         }
         return try log.commit(if: prepare, then: finish) ? .committed(result) : failure
@@ -154,7 +152,7 @@ struct Rehearsal {
 
     /// Makes ordinary notes of those that interim triggers have left since the copy, whose rows were all compared.
     private func promoteInterimNotes() throws(TablesError) {
-        for table in runner.catalog.tables {
+        for table in catalog.tables {
             let values = [copy.lastNote?[0] ?? 0, table.sqlID]
             let isInterim = table.isCaptured(by: copy.triggers.filter { $0.owner == nil || $0.isInterim })
             try connection.run("DELETE FROM mesh_notes WHERE n > ? AND t = \(isInterim ? "" : "-")?", values)

@@ -5,19 +5,6 @@ import MeshCore
 /// Their identities are stored in `mesh_state`, in short lists that later transactions hand to the ``Projector``. Until
 /// a row is shown, the application has not seen its stored values, so a write to it is concurrent with them.
 final class UnshownRows: DatabasePart {
-    let file: DatabaseFile
-    private let clock: AuthorClock
-    private let batchLog: BatchLog
-    private let catalog: Catalog
-    private let idIndex: IDIndex
-    private let store: RowStore
-    private let keyChange: (_ former: Table) throws(TablesError) -> KeyChange?
-
-    init(_ parts: DatabaseParts) {
-        (file, clock, batchLog, catalog) = (parts.file, parts.clock, parts.batchLog, parts.catalog)
-        (idIndex, store, keyChange) = (parts.idIndex, parts.store, parts.keyChange)
-    }
-
     /// When the rows of a list are written to their table; the raw value is part of the list's name.
     enum Urgency: String {
         /// All in the next transaction, because the rows may depend on each other.
@@ -53,7 +40,7 @@ final class UnshownRows: DatabasePart {
             }
         }
         if transaction.isRehearsal {
-            for table in catalog.tables { try keyChange(table)?.forwardChanges() }
+            for table in catalog.tables { try KeyChange(from: table, in: parts)?.forwardChanges() }
             try batchLog.publish()
             // Unshown rows are stored by identity alone, which cannot express a change of id or key.
             let hasNewIDs =

@@ -5,12 +5,11 @@ import MeshCore
 /// No two files write under one author ID: a copy or a restored backup takes a new one before its first write. The
 /// writes of a batch have timestamps after the author's previous batch, and not after their own.
 final class AuthorClock: DatabasePart {
-    let file: DatabaseFile
     private(set) var author: NodeID = NodeID(0)
-    var wallClock: () -> Instant
+    var wallClock: () -> Instant = SharedDatabase.systemTime
     /// Translates the time of a note, which the system clock gave it, to the ``wallClock``, whose time is `now`.
     var timeOfWrite: (_ note: Instant, _ now: Instant) -> Instant = AuthorClock.timeOfWrite
-    let randomNumber: () -> UInt64
+    var randomNumber: () -> UInt64 = { .random(in: .min ... .max) }
     /// Set if this transaction has found the file to be a copy or a backup.
     private(set) var inheritance: Inheritance?
     /// The version of the next batch, once a write has needed it.
@@ -19,13 +18,9 @@ final class AuthorClock: DatabasePart {
     private(set) var earliestStamp: HybridLogicalClock.Stamp = .zero
     private var captureTime: Instant = .zero
 
-    init(_ file: DatabaseFile, wallClock: @escaping () -> Instant, randomNumber: @escaping () -> UInt64) {
-        self.file = file
-        self.wallClock = wallClock
-        self.randomNumber = randomNumber
+    override func resetForTransaction() {
+        (inheritance, batchVersion, earliestStamp, captureTime) = (nil, nil, .zero, .zero)
     }
-
-    func resetForTransaction() { (inheritance, batchVersion, earliestStamp, captureTime) = (nil, nil, .zero, .zero) }
 
     /// Makes the next write begin another batch.
     func endBatch() { batchVersion = nil }

@@ -4,17 +4,6 @@ import MeshCore
 ///
 /// Afterwards all of them exist in the current format. What a dropped table held is derived again where possible.
 final class BookkeepingSetup: DatabasePart {
-    let file: DatabaseFile
-    let catalog: Catalog
-    let store: RowStore
-    let conflictLog: ConflictLog
-    private let renumberer: Renumberer
-
-    init(_ parts: DatabaseParts) {
-        (file, catalog, store) = (parts.file, parts.catalog, parts.store)
-        (conflictLog, renumberer) = (parts.conflictLog, parts.renumberer)
-    }
-
     /// Creates, upgrades or repairs the bookkeeping tables, and reads the records of the shared tables.
     ///
     /// - Returns: Whether `mesh_notes` was missing.

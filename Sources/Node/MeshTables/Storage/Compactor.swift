@@ -4,23 +4,6 @@ import MeshCore
 ///
 /// It frees nothing on which a given peer still depends, and nothing at all without a peer.
 final class Compactor: DatabasePart {
-    let file: DatabaseFile
-    private let longValues: LongValueStore
-    private let clock: AuthorClock
-    private let batchLog: BatchLog
-    private let catalog: Catalog
-    private let store: RowStore
-    private let conflictLog: ConflictLog
-    private let tombstones: Tombstones
-    private let matcher: SchemaMatcher
-    private let transactions: Transactions
-
-    init(_ parts: DatabaseParts) {
-        (file, longValues, clock, batchLog) = (parts.file, parts.longValues, parts.clock, parts.batchLog)
-        (catalog, store, conflictLog, tombstones) = (parts.catalog, parts.store, parts.conflictLog, parts.tombstones)
-        (matcher, transactions) = (parts.matcher, parts.transactions)
-    }
-
     /// Deletes the logged batches that all of the given databases have applied, and what is left of deleted rows.
     @_optimize(none)
     func compact(heldBy others: [SyncProgress]) throws(TablesError) {

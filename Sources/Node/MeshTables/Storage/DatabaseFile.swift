@@ -24,7 +24,8 @@ final class DatabaseFile {
     var transaction: Transaction = Transaction() { didSet { transactionDidChange() } }
     /// Lets the other parts discard what they keep for one transaction.
     var transactionDidChange: () -> Void = {}
-    private var notices: [String] = []
+    /// The events of committed transactions that nobody has taken yet.
+    var notices: [String] = []
 
     init(_ connection: Connection) throws(TablesError) {
         self.connection = connection
@@ -57,19 +58,13 @@ final class DatabaseFile {
         transaction.notices = []
     }
 
-    /// Records an event for ``takeNotices()``, unless the transaction is rolled back.
+    /// Records an event for ``SharedDatabase/takeNotices()``, unless the transaction is rolled back.
     func notify(_ text: @autoclosure () -> String) {
         if transaction.notices.count < Self.noticeLimit - 1 {
             transaction.notices.append(text())
         } else if transaction.notices.count < Self.noticeLimit {
             transaction.notices.append("further events of this transaction are not listed")
         }
-    }
-
-    /// Returns the latest events since the last call, such as renumbered or parked rows, as lines for a log.
-    func takeNotices() -> [String] {
-        defer { notices = [] }
-        return notices
     }
 
     /// Returns a setting that a deferred transaction may have written to the journal.

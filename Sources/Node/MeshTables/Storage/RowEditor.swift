@@ -4,18 +4,6 @@ import MeshCore
 ///
 /// The caller then saves the row, or marks it as changed if its table has to follow.
 final class RowEditor: DatabasePart {
-    let file: DatabaseFile
-    private let clock: AuthorClock
-    private let batchLog: BatchLog
-    private let idIndex: IDIndex
-    private let store: RowStore
-    private let conflictLog: ConflictLog
-
-    init(_ parts: DatabaseParts) {
-        (file, clock, batchLog, idIndex, store) = (parts.file, parts.clock, parts.batchLog, parts.idIndex, parts.store)
-        conflictLog = parts.conflictLog
-    }
-
     /// Deletes a row that the application has not deleted, and lists its values.
     func deleteAndList(_ row: Row) throws(TablesError) {
         try conflictLog.recordLoss(of: row)

@@ -6,21 +6,15 @@ import MeshCore
 /// object, until the ``Projector`` takes and saves it; none is left at a commit. Other rows come from the journal, or
 /// else from the file.
 final class RowStore: DatabasePart {
-    let file: DatabaseFile
-    private let batchLog: BatchLog
-    private let catalog: Catalog
-    let idIndex: IDIndex
     private(set) var changedRows: [Row] = []
     private var changedByReference: [Row.Reference: Row] = [:]
     /// By table ID: how many rows were added since the row count was stored, and how many were just counted.
     private var countChanges: [Int64: Int64] = [:]
     private var measuredCounts: [Int64: Int64] = [:]
 
-    init(_ parts: DatabaseParts) {
-        (file, batchLog, catalog, idIndex) = (parts.file, parts.batchLog, parts.catalog, parts.idIndex)
+    override func resetForTransaction() {
+        (changedRows, changedByReference, countChanges, measuredCounts) = ([], [:], [:], [:])
     }
-
-    func resetForTransaction() { (changedRows, changedByReference, countChanges, measuredCounts) = ([], [:], [:], [:]) }
 
     func changedRow(_ id: EncodedKey, of table: Table) -> Row? {
         changedRows.isEmpty ? nil : changedByReference[Row.Reference(table: table.id, id: id)]

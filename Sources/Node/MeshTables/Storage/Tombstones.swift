@@ -5,22 +5,10 @@ import MeshCore
 /// A row is freed only after its deletion has left the log. What remains is one timestamp for each author, and a hash
 /// in `mesh_deleted` for each row from before the sharing.
 final class Tombstones: DatabasePart {
-    let file: DatabaseFile
-    private let clock: AuthorClock
-    private let batchLog: BatchLog
-    private let catalog: Catalog
-    private let idIndex: IDIndex
-    private let store: RowStore
-    private let editor: RowEditor
     /// A cache for one transaction.
     private var knownToHaveHashes: Bool?
 
-    init(_ parts: DatabaseParts) {
-        (file, clock, batchLog, catalog) = (parts.file, parts.clock, parts.batchLog, parts.catalog)
-        (idIndex, store, editor) = (parts.idIndex, parts.store, parts.editor)
-    }
-
-    func resetForTransaction() { knownToHaveHashes = nil }
+    override func resetForTransaction() { knownToHaveHashes = nil }
 
     /// The days for which the hash of a deleted row from before the sharing, or of a late child, is kept.
     private static let retentionDays: Int64 = 90

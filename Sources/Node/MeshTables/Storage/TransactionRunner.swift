@@ -11,33 +11,6 @@ extension TablesError {
 /// The order is fixed: redo log, bookkeeping, journal, author ID, migrations, local changes, waiting batches, the
 /// caller's work, projection. An attempt that meets long work is rolled back, and repeated after a ``Detour``.
 final class TransactionRunner: DatabasePart {
-    let file: DatabaseFile
-    let longValues: LongValueStore
-    let clock: AuthorClock
-    private let batchLog: BatchLog
-    let catalog: Catalog
-    private let idIndex: IDIndex
-    private let conflictLog: ConflictLog
-    private let store: RowStore
-    private let restores: InheritedChanges
-    let installer: TriggerInstaller
-    private let scanner: TableScanner
-    private let capture: Capture
-    private let unshownRows: UnshownRows
-    private let projector: Projector
-    private let tableRecognizer: TableRecognizer
-    private let follower: MigrationFollower
-    private let merger: Merger
-    let setup: BookkeepingSetup
-
-    init(_ parts: DatabaseParts) {
-        (idIndex, conflictLog) = (parts.idIndex, parts.conflictLog)
-        (file, longValues, clock, batchLog) = (parts.file, parts.longValues, parts.clock, parts.batchLog)
-        (catalog, store, restores, installer) = (parts.catalog, parts.store, parts.restores, parts.installer)
-        (scanner, capture, unshownRows, projector) = (parts.scanner, parts.capture, parts.unshownRows, parts.projector)
-        (tableRecognizer, follower, merger, setup) = (parts.tableRecognizer, parts.follower, parts.merger, parts.setup)
-    }
-
     /// Runs a closure without the write lock, or returns `nil` if the file has to be written first.
     func withReadTransaction<Result>(
         peer: SyncProgress = SyncProgress(), collects: Bool = true, _ body: () throws(TablesError) -> Result

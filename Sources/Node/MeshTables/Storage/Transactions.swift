@@ -6,15 +6,6 @@ import MeshCore
 ///
 /// Their closures see the file with all local changes captured, and with no work in slices left unfinished.
 final class Transactions: DatabasePart {
-    let file: DatabaseFile
-    private let catalog: Catalog
-    private let runner: TransactionRunner
-    private let longMerge: LongMerge
-
-    init(_ parts: DatabaseParts) {
-        (file, catalog, runner, longMerge) = (parts.file, parts.catalog, parts.runner, parts.longMerge)
-    }
-
     /// Runs a closure that only reads, after all local changes are collected.
     ///
     /// This takes the write lock only if there is something to write.
