@@ -36,7 +36,7 @@ extension SharedDatabase {
     /// Writes a copy of the database to a new file, from which another replica can start.
     public func copy(to path: String) throws(TablesError) {
         try transactions.flushBookkeeping()
-        try connection.backUp(to: path)
+        try connection.backUp(to: try Connection(path))
     }
 
     /// Returns a snapshot of the shared tables for a database that lacks compacted batches; see ``resync(with:)``.
@@ -60,8 +60,7 @@ extension SharedDatabase {
 
     /// Matches the ``reusedNames`` of a peer.
     package func match(reusedNames bytes: Bytes) throws(TablesError) {
-        var reader = WireReader(bytes)
-        let changes = try decoded { () throws(WireError) in try Changes(from: &reader) }
+        let changes = try bytes.decoding(Changes.init(from:))
         try transactions.withTransaction { () throws(TablesError) in
             try matcher.matchReusedNames(in: changes.tables, among: Array(changes.tables.values))
         }

@@ -56,15 +56,6 @@ public enum TablesError: Error, Equatable, Sendable {
     }
 }
 
-/// Runs a decoder, and converts its errors to ``TablesError/malformed(_:)``.
-func decoded<Value>(_ body: () throws(WireError) -> Value) throws(TablesError) -> Value {
-    do {
-        return try body()
-    } catch {
-        throw .malformed(error)
-    }
-}
-
 extension TablesError: CustomStringConvertible {
     public var description: String {
         switch self {

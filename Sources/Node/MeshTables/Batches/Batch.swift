@@ -22,11 +22,7 @@ public struct Batch: Hashable, Sendable {
     public init(_ bytes: [UInt8]) throws(TablesError) { try self.init(stored: Bytes(bytes)) }
 
     init(stored bytes: Bytes) throws(TablesError) {
-        do {
-            try self.init(bytes)
-        } catch {
-            throw .malformed(error)
-        }
+        self = try decoded { () throws(WireError) in try Batch(bytes) }
     }
 
     init(_ bytes: Bytes) throws(WireError) {
@@ -45,9 +41,7 @@ public struct Batch: Hashable, Sendable {
     init(_ version: WriteVersion, previous: HybridLogicalClock.Stamp, seen: SyncProgress, _ changes: ChangeWriter) {
         var writer = WireWriter()
         writer.byte(Self.version)
-        writer.node(version.author)
-        writer.fields(version.stamp, previous)
-        seen.encode(into: &writer)
+        writer.values(version.author, version.stamp, previous, seen)
         self.author = version.author
         self.stamp = version.stamp
         self.previous = previous
@@ -58,20 +52,24 @@ public struct Batch: Hashable, Sendable {
 
     var version: WriteVersion { WriteVersion(stamp: stamp, author: author) }
 
+    /// Returns the batches that the author had applied, including this one.
+    func context() throws(TablesError) -> SyncProgress { try bytes.decoding(context(from:)) }
+
     /// Returns the tables and rows of a batch of format 2 or later.
-    func changes() throws(TablesError) -> Changes {
-        var reader = try body().changes
-        return try decoded { () throws(WireError) in try Changes(from: &reader) }
+    func changes() throws(TablesError) -> Changes { try body(Changes.init(from:)) }
+
+    /// Decodes what follows the header and the context.
+    func body<Body>(_ decode: (inout WireReader) throws(WireError) -> Body) throws(TablesError) -> Body {
+        try bytes.decoding { reader throws(WireError) in
+            _ = try context(from: &reader)
+            return try decode(&reader)
+        }
     }
 
-    /// Returns the batches that the author had applied, including this one, and a reader of the changes.
-    func body() throws(TablesError) -> (context: SyncProgress, changes: WireReader) {
-        try decoded { () throws(WireError) in
-            var reader = WireReader(bytes)
-            _ = (try reader.byte(), try reader.node(), try reader.number(), try reader.number())
-            var context = try SyncProgress(from: &reader)
-            context[author] = stamp
-            return (context, reader)
-        }
+    private func context(from reader: inout WireReader) throws(WireError) -> SyncProgress {
+        _ = (try reader.byte(), try reader.node(), try reader.number(), try reader.number())
+        var context = try SyncProgress(from: &reader)
+        context[author] = stamp
+        return context
     }
 }

@@ -53,12 +53,15 @@ struct Changes {
         }
     }
 
+    /// Throws if a row is malformed, which must be known before the rows are stored, or they would block the file.
+    func validate() throws(TablesError) { try forEachRow { _ in } }
+
     private func row(from reader: inout WireReader) throws(WireError) -> Change {
         let tableID = try reader.signed()
         guard let table = tables[tableID] else { throw .invalid("the table of a change") }
-        let id = EncodedKey(try SQLValue(from: &reader))
+        let id = try EncodedKey(from: &reader)
         _ = try id.validatedParts(count: table.key.count)
-        let predecessor = try reader.flag() ? EncodedKey(try SQLValue(from: &reader)) : nil
+        let predecessor = try reader.flag() ? try EncodedKey(from: &reader) : nil
         let entries = try [Entry](entriesFrom: &reader, columnCount: table.columns.count)
         return Change(table: tableID, id: id, predecessor: predecessor, entries: entries)
     }

@@ -20,8 +20,7 @@ struct CompactionState {
 
 extension CompactionState: WireCodable {
     func encode(into writer: inout WireWriter) {
-        compacted.encode(into: &writer)
-        freed.encode(into: &writer)
+        writer.values(compacted, freed)
         for hashes in [deletedHashes, lateChildren] {
             writer.number(hashes.count)
             for hash in hashes.sorted() { writer.fixed64(hash) }

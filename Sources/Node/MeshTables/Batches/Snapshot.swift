@@ -7,17 +7,12 @@ struct Snapshot {
     let compaction: CompactionState
     var changes: Changes
 
-    init(_ bytes: Bytes) throws(TablesError) {
-        var reader = WireReader(bytes)
-        do throws(WireError) {
-            let version = try reader.byte()
-            isLegacy = version == LegacyBatch.format
-            guard (LegacyBatch.format...Batch.version).contains(version) else { throw .unknownVersion(version) }
-            progress = try SyncProgress(from: &reader)
-            compaction = isLegacy ? CompactionState() : try CompactionState(from: &reader)
-            changes = isLegacy ? try Changes(legacySnapshot: &reader) : try Changes(from: &reader)
-        } catch {
-            throw .malformed(error)
-        }
+    init(from reader: inout WireReader) throws(WireError) {
+        let version = try reader.byte()
+        isLegacy = version == LegacyBatch.format
+        guard (LegacyBatch.format...Batch.version).contains(version) else { throw .unknownVersion(version) }
+        progress = try SyncProgress(from: &reader)
+        compaction = isLegacy ? CompactionState() : try CompactionState(from: &reader)
+        changes = isLegacy ? try Changes(legacySnapshot: &reader) : try Changes(from: &reader)
     }
 }

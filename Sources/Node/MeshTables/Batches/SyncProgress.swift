@@ -56,10 +56,7 @@ public struct SyncProgress: Hashable, Sendable, WireCodable {
 
     public func encode(into writer: inout WireWriter) {
         writer.number(stamps.count)
-        for (author, stamp) in stamps {
-            writer.node(author)
-            writer.field(stamp)
-        }
+        for (author, stamp) in stamps { writer.fields(author, stamp) }
     }
 
     public init(from reader: inout WireReader) throws(WireError) {

@@ -17,10 +17,7 @@ struct WriteVersion: Hashable, Comparable {
 }
 
 extension WriteVersion: WireCodable {
-    func encode(into writer: inout WireWriter) {
-        writer.number(stamp.rawValue)
-        writer.node(author)
-    }
+    func encode(into writer: inout WireWriter) { writer.fields(stamp, author) }
 
     init(from reader: inout WireReader) throws(WireError) {
         self.init(stamp: try HybridLogicalClock.Stamp(from: &reader), author: try reader.node())

@@ -175,7 +175,7 @@ final class Capture: DatabasePart {
         if let scan {
             for row in try store.rows(scan.unsettled, of: table) { try compare(row) }
             try file.expectRows(scan.unstoredKeys.count)
-            for id in scan.unstoredKeys.sorted(by: { $0.value.precedes($1.value) }) {
+            for id in scan.unstoredKeys.sorted() {
                 keys.append(try id.parts(count: table.key.count).key)
             }
             return keys
@@ -208,7 +208,7 @@ final class Capture: DatabasePart {
     private func missingRivals(of table: Table, _ layout: TableLayout) throws(TablesError) -> [[SQLValue]] {
         guard let holders = layout.holders else { return [] }
         var keys: [[SQLValue]] = []
-        for rival in holders.rivals.sorted(by: { $0.value.precedes($1.value) }) {
+        for rival in holders.rivals.sorted() {
             let key = try rival.parts(count: layout.key.count).key
             guard let row = try store.shownRow(key, of: table) else { continue }
             if try connection.row(key, layout) == nil { keys.append(key) } else { holders.add(row, layout) }

@@ -83,21 +83,17 @@ extension ChangeCollector {
         throws(TablesError)
     {
         let table = row.table
-        func run(_ verb: String, _ rest: String, _ values: [SQLValue], on table: TableDefinition) throws(TablesError) {
-            try triggerRunner.runWithTriggers(
-                .init(verb, rest), values, on: table, isTarget: false, writesSharedTables: true)
+        func run(_ statement: RowStatement, _ values: [SQLValue], on table: TableDefinition) throws(TablesError) {
+            try triggerRunner.runWithTriggers(statement, values, on: table, isTarget: false, writesSharedTables: true)
         }
-        let (connection, former, definition) = (connection, layout.key(of: values), layout.definition)
-        try connection.run("SAVEPOINT mesh_former_id")
-        defer { if !connection.isIdle { try? connection.run("RELEASE mesh_former_id") } }
-        do throws(TablesError) {
+        let (former, definition) = (layout.key(of: values), layout.definition)
+        func merge() throws(TablesError) {
             for link in catalog.foreignKeys
             where link.parent == table.name.folded && link.parentColumns == definition.keyNames.map({ $0.folded }) {
                 guard let child = try TableDefinition(link.child, connection) else { continue }
                 let change = "SET \(link.childColumns.assignments) WHERE \(link.childColumns.condition)"
-                try run("UPDATE", "main.\(quoted(child.name)) \(change)", key + former, on: child)
+                try run(RowStatement("UPDATE", "main.\(quoted(child.name)) \(change)"), key + former, on: child)
             }
-            let cells = layout.cells.map { layout.fields[$0].name }
             // The row may refer to itself.
             let new = try connection.row(former, layout) ?? values
             if let old = try connection.row(key, layout), layout.cells.contains(where: { old[$0] != new[$0] }) {
@@ -106,17 +102,19 @@ extension ChangeCollector {
                 let explanation = "an insertion with its former id \(former.listed) has replaced it"
                 try conflictLog.recordConflict(row, explanation: explanation, lost: ConflictLog.encodeLostRow(lost))
             }
-            try run("DELETE", "FROM \(layout.quotedName) WHERE \(layout.keyCondition)", former, on: definition)
-            if !cells.isEmpty {
-                let update = "\(layout.quotedName) SET \(cells.assignments) WHERE \(layout.keyCondition)"
-                try run("UPDATE", update, layout.cells.map { new[$0] } + key, on: definition)
+            try run(layout.deleteRow, former, on: definition)
+            if !layout.cells.isEmpty {
+                let update = RowStatement("UPDATE", layout.update(of: layout.cells))
+                try run(update, layout.cells.map { new[$0] } + key, on: definition)
             }
             // The statement may have run without the capture triggers.
             try file.addNote(.update, key, of: table)
             notify("\(table.name) \(former.listed) was saved under its former id; it is \(key.listed)")
+        }
+        do {
+            try connection.withSavepoint(merge)
         } catch {
             guard let reason = error.rejection, !connection.isIdle else { throw error }
-            try connection.run("ROLLBACK TO mesh_former_id")
             let explanation = "it has the former id of \(key.listed), with which it cannot be merged: \(reason)"
             try conflictLog.recordConflict(Row(table, EncodedKey(former)), explanation: explanation)
         }

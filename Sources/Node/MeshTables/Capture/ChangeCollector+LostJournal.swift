@@ -21,7 +21,7 @@ extension ChangeCollector {
             ids += [EncodedKey(touch.key)] + touch.chosenOrigins.map { EncodedKey(touch.key, origins: [$0]) }
         }
         if let shown { try delete(shown) }
-        for id in Set(ids).sorted(by: { $0.value.precedes($1.value) }) {
+        for id in Set(ids).sorted() {
             let row: Row = try store.row(id, of: table)
             // A row with this first id may have been renumbered since.
             guard row.shownKey == nil else { continue }

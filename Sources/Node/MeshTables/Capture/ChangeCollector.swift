@@ -261,12 +261,9 @@ final class ChangeCollector: DatabasePart {
     }
 
     private func hasTouchedAllRows(of table: Table) throws(TablesError) -> Bool {
-        if isWhollyTouched[table.id] == nil {
-            let count = touched[table.id]?.touches.count ?? 0
-            let query = "SELECT 1 FROM main.\(quoted(table.name)) NOT INDEXED LIMIT 1 OFFSET ?"
-            isWhollyTouched[table.id] = try !connection.hasRows(query, [SQLValue(count)])
-        }
-        return isWhollyTouched[table.id] == true
+        let count = touched[table.id]?.touches.count ?? 0
+        let query = "SELECT 1 FROM main.\(quoted(table.name)) NOT INDEXED LIMIT 1 OFFSET ?"
+        return try isWhollyTouched[table.id].cached(!connection.hasRows(query, [SQLValue(count)]))
     }
 
     // MARK: - Rows

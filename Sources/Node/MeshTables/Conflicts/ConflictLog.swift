@@ -71,8 +71,7 @@ final class ConflictLog: DatabasePart {
 
     /// Returns the conflicts of a row that is being changed.
     func records(of row: Row, isRenumbered: Bool) throws(TablesError) -> [Record] {
-        if isKnownEmpty == nil { isKnownEmpty = try !connection.hasRows("SELECT 1 FROM mesh_conflicts LIMIT 1") }
-        guard isKnownEmpty == false else { return [] }
+        guard try !isKnownEmpty.cached(!connection.hasRow(in: "mesh_conflicts")) else { return [] }
         let found = try records(where: "t = ? AND k = ?", [row.table.sqlID, row.id.value])
         if isRenumbered {
             renumberedTables.insert(row.table.id)
@@ -123,7 +122,7 @@ final class ConflictLog: DatabasePart {
 
     /// Returns the values of a conflict by column ID.
     func lostValues(of record: Record, in table: Table) throws(TablesError) -> [Int: SQLValue] {
-        var values = try decoded { () throws(WireError) in try Self.decodeValues(record.lost.bytes) }
+        var values = try record.lost.bytes.decoding(Self.decodeValues)
         for field in table.layout?.fields ?? [] {
             guard let value = values[field.id], let origin = values[Self.originOffset + field.id] else { continue }
             values[field.id] = .some(try reference(value, origin: origin.unsigned, field))
@@ -145,8 +144,7 @@ final class ConflictLog: DatabasePart {
     }
 
     /// Decodes values that are stored with their column IDs.
-    static func decodeValues(_ bytes: Bytes) throws(WireError) -> [Int: SQLValue] {
-        var reader = WireReader(bytes)
+    static func decodeValues(from reader: inout WireReader) throws(WireError) -> [Int: SQLValue] {
         var values: [Int: SQLValue] = [:]
         while reader.remaining > 0 {
             let id = Int(truncatingIfNeeded: try reader.number())
@@ -224,14 +222,9 @@ final class ConflictLog: DatabasePart {
         var writer = WireWriter()
         for id in values.indices {
             guard let origin = state.winner(.value, id)?.tag, origin != 0 else { continue }
-            writer.number(Self.originOffset + id)
-            SQLValue(unsigned: origin).encode(into: &writer)
+            writer.values(Self.originOffset + id, SQLValue(unsigned: origin))
         }
-        for (id, value) in values.enumerated() {
-            guard let value else { continue }
-            writer.number(id)
-            value.encode(into: &writer)
-        }
+        for case (let id, let value?) in values.enumerated() { writer.values(id, value) }
         return Bytes(writer.take())
     }
 
@@ -251,11 +244,10 @@ final class ConflictLog: DatabasePart {
     /// Moves the conflicts of a column to another one that turns out to be the same.
     func moveConflicts(ofColumn source: Int, to id: Int, of table: Table) throws(TablesError) {
         for record in try records(where: "t = ? AND c = ?", [table.sqlID, SQLValue(source)]) {
-            let values = try decoded { () throws(WireError) in try Self.decodeValues(record.lost.bytes) }
+            let values = try record.lost.bytes.decoding(Self.decodeValues)
             let lost = SQLValue.encoding { writer in
                 for (key, value) in values.sorted(by: { $0.key > $1.key }) {
-                    writer.number(key >= Self.originOffset ? Self.originOffset + id : id)
-                    value.encode(into: &writer)
+                    writer.values(key >= Self.originOffset ? Self.originOffset + id : id, value)
                 }
             }
             try connection.run(
@@ -321,15 +313,10 @@ final class ConflictLog: DatabasePart {
     }
 
     /// The folded names of the unshared tables whose rows a remote deletion may delete without listing them.
-    var unlistedTables: [String] {
-        get throws(TablesError) {
-            try connection.setting("unlisted tables").decoding { reader throws(WireError) in try reader.strings() }
-                ?? []
-        }
-    }
+    var unlistedTables: [String] { get throws(TablesError) { try connection.names(inSetting: "unlisted tables") } }
 
     func setUnlistedTables(_ names: [String]) throws(TablesError) {
-        try connection.set("unlisted tables", to: .encoding { $0.strings(names) })
+        try connection.set("unlisted tables", toNames: names)
         for name in names { try remove(where: "t = 0 AND k = ?", [SQLValue(name)]) }
     }
 

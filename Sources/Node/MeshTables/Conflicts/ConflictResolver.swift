@@ -21,10 +21,9 @@ final class ConflictResolver: DatabasePart {
         guard let found, let layout = found.layout else { throw TablesError.noTable(conflict.table) }
         if try restoreUnderNewID(conflict) { return try dismiss(conflict) }
         try transactions.withApplicationWrite {
-            let table = layout.quotedName
             if let column = conflict.column {
                 try connection.run(
-                    "UPDATE OR ABORT \(table) SET \([column].assignments) WHERE \(layout.keyCondition)",
+                    "UPDATE OR ABORT \(layout.quotedName) SET \([column].assignments) WHERE \(layout.keyCondition)",
                     conflict.lost + conflict.key)
                 if connection.changeCount == 0 { throw TablesError.noRow(table: conflict.table, key: conflict.key) }
                 let values = layout.fields.map { $0.name == column ? conflict.lost[0] : .null }
@@ -46,10 +45,8 @@ final class ConflictResolver: DatabasePart {
             }
             if layout.key(of: values) == conflict.key { try checkIsVacant(conflict, in: found) }
             // `OR REPLACE` would delete other rows that have taken one of its unique values.
-            let assignments = layout.fields.map { $0.name }.assignments
-            try connection.run(
-                "UPDATE OR ABORT \(table) SET \(assignments) WHERE \(layout.keyCondition)",
-                values + layout.key(of: values))
+            let update = "UPDATE OR ABORT \(layout.update(of: layout.fields.indices))"
+            try connection.run(update, values + layout.key(of: values))
             if connection.changeCount == 0 { try connection.run("INSERT OR ABORT \(layout.insertion)", values) }
             try file.noteRestoration(of: layout.counters(in: values), at: layout.key(of: values), in: found)
         }
@@ -103,9 +100,9 @@ final class ConflictResolver: DatabasePart {
             let id = SQLValue.integer(try idIndex.highestID(of: table, layout) &+ 1)
             values[layout.key[0]] = id
             // A row that the table refuses is an error, and must not park another.
-            try connection.run("SAVEPOINT mesh_trial")
-            try triggerRunner.runSilently(RowStatement("INSERT", layout.insertion), values)
-            try connection.run("ROLLBACK TO mesh_trial; RELEASE mesh_trial")
+            _ = try connection.withTrial { () throws(TablesError) in
+                try triggerRunner.runSilently(layout.insertRow, values)
+            }
             let collector = ChangeCollector(parts)
             (collector.version, collector.restoredCounters) = (clock.version(), layout.counters(in: values))
             let tag = clock.randomNumber()

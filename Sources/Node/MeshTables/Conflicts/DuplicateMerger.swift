@@ -148,6 +148,6 @@ extension Row {
     /// An order of live rows that does not depend on their later writes.
     fileprivate func isYounger(than other: Row) -> Bool {
         let (own, theirs) = (state.insertion?.version ?? .none, other.state.insertion?.version ?? .none)
-        return own == theirs ? other.id.value.precedes(id.value) : own > theirs
+        return own == theirs ? other.id < id : own > theirs
     }
 }

@@ -66,9 +66,7 @@ final class DelayedActions: DatabasePart {
     }
 
     func contextOfDeletion(of row: Row) throws(TablesError) -> SyncProgress? {
-        try connection.setting(contextName(of: row)).decoding { reader throws(WireError) in
-            try SyncProgress(from: &reader)
-        }
+        try connection.setting(contextName(of: row)).decoding(SyncProgress.init(from:))
     }
 
     func forgetContextsOfDeletions(in table: Table) throws(TablesError) {

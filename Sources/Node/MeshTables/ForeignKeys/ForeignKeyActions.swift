@@ -183,8 +183,7 @@ final class ForeignKeyActions: DatabasePart {
         if heir != nil { action = .cascade } else if change.isParking, change.new == nil { return [] }
         var isTaken = false
         if let shared {
-            isTaken = try connection.hasRows(
-                "SELECT 1 FROM main.\(quoted(key.parent)) WHERE \(key.parentColumns.condition)", old)
+            isTaken = try connection.hasRow(in: key.parent, key.parentColumns, old)
             if isTaken, change.origin == nil {
                 try listChildren(rows, ofReplaced: old, by: change, key, shared)
                 return []
@@ -414,8 +413,7 @@ final class ForeignKeyActions: DatabasePart {
             if action.cause.origin != nil, let id = shared.description.column(named: key.childColumns[0]),
                 row.state.winner(.value, id)?.tag ?? 0 == 0, let value = row[shown: id],
                 let number = value.referencedID?.integer,
-                try connection.hasRows(
-                    "SELECT 1 FROM main.\(quoted(key.parent)) WHERE \(key.parentColumns.condition)", [value])
+                try connection.hasRow(in: key.parent, key.parentColumns, [value])
             {
                 // Restoring the row must not give it to the parent that has taken the id.
                 all[id] = value.referring(

@@ -141,8 +141,9 @@ final class OrphanTracker: DatabasePart {
     private func listUnsharedChildren(of row: Row, id: SQLValue, _ layout: TableLayout) throws(TablesError) {
         let columns = layout.definition.keyNames.map { $0.folded }
         for key in catalog.foreignKeys where key.parent == row.table.name.folded && key.parentColumns == columns {
-            let query = "SELECT 1 FROM main.\(quoted(key.child)) WHERE \(key.childColumns.condition) LIMIT 1"
-            guard catalog.sharedTable(named: key.child) == nil, try connection.hasRows(query, [id]) else { continue }
+            guard catalog.sharedTable(named: key.child) == nil,
+                try connection.hasRow(in: key.child, key.childColumns, [id])
+            else { continue }
             let explanation = "rows of \(key.child) that refer to it may mean a deleted row that had its id"
             try conflictLog.recordConflict(row, explanation: explanation)
         }
@@ -157,9 +158,9 @@ extension OrphanTracker {
         while let next = pending.popLast() {
             if next.state.isAlive { return try idIndex.key(of: next) }
             for entry in next.state[Entry.wholeRow] where entry.kind == .deletion {
-                guard case .blob(let bytes) = entry.value else { continue }
-                var reader = WireReader(bytes)
-                guard let id = try? EncodedKey(SQLValue(from: &reader)), visited.insert(id).inserted else { continue }
+                guard let id = try? entry.value.decoding(EncodedKey.init(from:)), visited.insert(id).inserted else {
+                    continue
+                }
                 pending.append(try store.row(id, of: row.table))
             }
         }

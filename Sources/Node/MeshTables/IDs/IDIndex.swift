@@ -39,12 +39,7 @@ final class IDIndex: DatabasePart {
 
     /// Whether any row was ever renumbered.
     var hasNumbers: Bool {
-        get throws(TablesError) {
-            if knownToHaveNumbers == nil {
-                knownToHaveNumbers = try connection.hasRows("SELECT 1 FROM mesh_numbers LIMIT 1")
-            }
-            return knownToHaveNumbers == true
-        }
+        get throws(TablesError) { try knownToHaveNumbers.cached(connection.hasRow(in: "mesh_numbers")) }
     }
 
     /// Returns the current id of the row with an origin, or `nil` if it was never renumbered.
@@ -97,10 +92,7 @@ extension IDIndex {
     /// Records that the table has shown a renumbered row under an id.
     func reserve(_ id: SQLValue, for row: Row) throws(TablesError) {
         guard let entry = row.state.winner(.number, Entry.wholeRow) else { return }
-        var writer = WireWriter()
-        row.id.value.encode(into: &writer)
-        entry.version.encode(into: &writer)
-        try connection.set(reservationName(of: id, row.table), to: .blob(Bytes(writer.take())))
+        try connection.set(reservationName(of: id, row.table), to: .encoding { $0.values(row.id, entry.version) })
     }
 
     /// Returns the renumbered row that the table has shown under an id, and the version of its new id at that time.
@@ -109,7 +101,7 @@ extension IDIndex {
     )? {
         guard try hasNumbers else { return nil }
         return try connection.setting(reservationName(of: id, table)).decoding { reader throws(WireError) in
-            (EncodedKey(try SQLValue(from: &reader)), try WriteVersion(from: &reader))
+            (try EncodedKey(from: &reader), try WriteVersion(from: &reader))
         }
     }
 
@@ -195,12 +187,9 @@ extension IDIndex {
     }
 
     func isMissingID(_ id: SQLValue, of table: Table, isShared: Bool = true) throws(TablesError) -> Bool {
-        if missingIDs == nil {
-            let names = try connection.all("SELECT name FROM mesh_state WHERE name GLOB 'missing *'")
-            missingIDs = Set(names.compactMap { $0[0].string })
-        }
-        guard let names = missingIDs, !names.isEmpty else { return false }
-        return names.contains(name(of: id, table, isShared: isShared))
+        let query = "SELECT name FROM mesh_state WHERE name GLOB 'missing *'"
+        let names = try missingIDs.cached(Set(connection.strings(query)))
+        return !names.isEmpty && names.contains(name(of: id, table, isShared: isShared))
     }
 
     /// Records that a row has taken an automatic id, if orphans refer to it.
@@ -232,8 +221,7 @@ extension Connection {
     /// It is exact as a floating-point number. A `CHECK` constraint may accept only one `sign`.
     func placeholder(for id: Int64, in table: String, column: String, sign: Int64 = 1) throws(TablesError) -> SQLValue {
         var value = sign * (8 * Self.placeholderCount + Int64(id.magnitude % UInt64(Self.placeholderCount)))
-        let query = "SELECT 1 FROM main.\(quoted(table)) WHERE \([column].condition)"
-        while try hasRows(query, [.integer(value)]) { value += sign }
+        while try hasRow(in: table, [column], [.integer(value)]) { value += sign }
         return .integer(value)
     }
 }

@@ -114,7 +114,7 @@ extension Renumberer {
     private func sorted(_ members: [Member]) -> [Member] {
         members.sorted {
             ($0.firstID, $0.id) == ($1.firstID, $1.id)
-                ? $0.row.id.value.precedes($1.row.id.value) : ($0.firstID, $0.id) < ($1.firstID, $1.id)
+                ? $0.row.id < $1.row.id : ($0.firstID, $0.id) < ($1.firstID, $1.id)
         }
     }
 }

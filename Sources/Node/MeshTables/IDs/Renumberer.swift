@@ -51,7 +51,7 @@ final class Renumberer: DatabasePart {
                 if claims[id]?.count == 2 { contested.insert(id) }
             }
             var moving: [Row] = []
-            for id in contested.sorted(by: { $0.value.precedes($1.value) }) {
+            for id in contested.sorted() {
                 let rivals = try deleteDuplicates(among: claims[id] ?? [], layout)
                 if layout.hasAutomaticIDs { moving += try rowsToMove(among: rivals, latecomers: latecomers) }
             }
@@ -119,7 +119,7 @@ final class Renumberer: DatabasePart {
         }
         return moving.sorted {
             let (left, right) = ($0.claim?.version ?? .none, $1.claim?.version ?? .none)
-            return left == right ? $0.id.value.precedes($1.id.value) : left < right
+            return left == right ? $0.id < $1.id : left < right
         }
     }
 
@@ -130,7 +130,7 @@ final class Renumberer: DatabasePart {
         let view = store.view(of: rows[0].table, layout)
         var remaining = rows.filter { $0.isWritten }
         // The order is the same on all replicas, so no two of them delete each other's original.
-        for row in rows.filter({ !$0.isWritten }).sorted(by: { $0.id.value.precedes($1.id.value) }) {
+        for row in rows.filter({ !$0.isWritten }).sorted(by: { $0.id < $1.id }) {
             let values = try view.target(of: row).values
             let fields = layout.identifyingFields(of: values)
             var original: [SQLValue]?

@@ -96,14 +96,10 @@ extension BookkeepingSetup {
         var reader = WireReader(header)
         var layouts: [(table: UInt64, columns: [Int], key: [Int])] = []
         for _ in 0..<(try reader.count(limit: 32_768)) {
-            var layout: (table: UInt64, columns: [Int], key: [Int]) = (try reader.number(), [], [])
-            for _ in 0..<(try reader.count(limit: 32_768)) { layout.columns.append(Int(clamping: try reader.number())) }
-            for _ in 0..<(try reader.count(limit: 32_768)) {
-                let index = try reader.number()
-                guard index < layout.columns.count else { throw .invalid("the key of a note") }
-                layout.key.append(layout.columns[Int(index)])
-            }
-            layouts.append(layout)
+            let (table, columns): (UInt64, [Int]) = (try reader.number(), try reader.list(limit: 32_768))
+            let key: [Int] = try reader.list(limit: 32_768)
+            guard key.allSatisfy(columns.indices.contains) else { throw .invalid("the key of a note") }
+            layouts.append((table, columns, key.map { columns[$0] }))
         }
         reader = WireReader(body)
         var notes: [(hasRow: Bool, values: [Int: SQLValue])] = []
@@ -141,7 +137,7 @@ extension BookkeepingSetup {
             }
             var values: [Int: SQLValue] = [:]
             if let bytes = parked[row.id] {
-                values = try decoded { () throws(WireError) in try ConflictLog.decodeValues(bytes) }
+                values = try bytes.decoding(ConflictLog.decodeValues)
             } else if old.isAlive {
                 row.shownKey = try row.id.parts(count: table.key.count).key
                 let current = try connection.row(row.shownKey ?? [], layout)
@@ -171,8 +167,7 @@ extension BookkeepingSetup {
                 continue
             }
             let row = try store.row(EncodedKey(found[1]), of: table)
-            var reader = WireReader(found[3].bytes)
-            let value = try decoded { () throws(WireError) in try SQLValue(from: &reader) }
+            let value = try found[3].bytes.decoding(SQLValue.init(from:))
             let loser = Entry(
                 column: column, kind: .value, version: WriteVersion(stamp: found[4], author: found[5]), value: value)
             guard row.state.winner(.value, column)?.beats(loser) == true else { continue }

@@ -80,12 +80,3 @@ extension TableDescription {
         key = Array(names.count..<columns.count)
     }
 }
-
-extension WireReader {
-    mutating func key(count: Int) throws(WireError) -> [SQLValue] {
-        var key: [SQLValue] = []
-        for _ in 0..<count { key.append(try SQLValue(from: &self)) }
-        guard !key.contains(.null) else { throw .invalid("the key of a row") }
-        return key
-    }
-}

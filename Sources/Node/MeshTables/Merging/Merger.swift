@@ -20,7 +20,7 @@ final class Merger: DatabasePart {
     /// Returns what a batch has to wait for, or `nil` if it can be applied.
     func missingDependency(of batch: Batch) throws(TablesError) -> String? {
         guard batch.previous <= transaction.progress[batch.author] else { return "an earlier batch of \(batch.author)" }
-        let seen = try batch.body().context.without(batch.author)
+        let seen = try batch.context().without(batch.author)
         return transaction.progress.covers(seen) ? nil : "a batch that \(batch.author) had seen"
     }
 
@@ -28,17 +28,16 @@ final class Merger: DatabasePart {
     func tryApply(_ batch: Batch) throws(TablesError) -> Bool {
         if try isApplied(batch) { return true }
         guard try missingDependency(of: batch) == nil else { return false }
-        var (context, reader) = try batch.body()
+        let context = try batch.context()
         transaction.latest = max(transaction.latest, batch.stamp)
         if batch.isLegacy {
-            let content = try decoded { () throws(WireError) in try LegacyBatch(from: &reader) }
-            try merge(content, version: batch.version, context: context)
+            try merge(try batch.body(LegacyBatch.init(from:)), version: batch.version, context: context)
         } else {
-            let changes = try decoded { () throws(WireError) in try Changes(from: &reader) }
+            let changes = try batch.changes()
             try listForgottenWrites(replacedBy: changes, of: batch, context: context)
             try merge(changes, context: context)
+            if batch.previous < transaction.progress[batch.author] { try resendRows(forgottenBy: batch) }
         }
-        if !batch.isLegacy, batch.previous < transaction.progress[batch.author] { try resendRows(forgottenBy: batch) }
         try batchLog.append(batch)
         try batchLog.publish()
         return true
@@ -55,12 +54,7 @@ final class Merger: DatabasePart {
 
     func buffer(_ batch: Batch) throws(TablesError) {
         // A malformed batch must fail now, and not in every later transaction.
-        var reader = try batch.body().changes
-        if batch.isLegacy {
-            _ = try decoded { () throws(WireError) in try LegacyBatch(from: &reader) }
-        } else {
-            try decoded { () throws(WireError) in try Changes(from: &reader) }.forEachRow { _ in }
-        }
+        if batch.isLegacy { _ = try batch.body(LegacyBatch.init(from:)) } else { try batch.changes().validate() }
         let reason = try missingDependency(of: batch) ?? ""
         try connection.run(
             "INSERT OR REPLACE INTO mesh_waiting (stamp, author, previous, reason, batch) VALUES (?, ?, ?, ?, ?)",

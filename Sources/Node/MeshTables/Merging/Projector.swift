@@ -133,11 +133,10 @@ extension Projector {
     @_optimize(none)
     private func resolveConflicts(_ writers: [TableWriter]) throws(TablesError) -> [TableWriter] {
         // The outcome is found without triggers and undone, so that the triggers only see what really changes.
-        try connection.run("SAVEPOINT mesh_trial")
-        for writer in writers { try writer.decide() }
-        let all = try withholdChildren(writers)
-        try connection.run("ROLLBACK TO mesh_trial")
-        try connection.run("RELEASE mesh_trial")
+        let all = try connection.withTrial { () throws(TablesError) in
+            for writer in writers { try writer.decide() }
+            return try withholdChildren(writers)
+        }
         for writer in all.reversed() {
             for (target, reason) in writer.trial.losers { try writer.park(target, reason) }
         }

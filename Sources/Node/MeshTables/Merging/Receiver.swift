@@ -71,8 +71,7 @@ final class Receiver: DatabasePart {
                 return try applySlice(Array(batches[half...]), among: [])
             }
             if !batches[0].isLegacy, case let changes = try batches[0].changes(), !changes.isRepair {
-                // Validate all rows first, because a stored batch that cannot be decoded would block the file.
-                try changes.forEachRow { _ in }
+                try changes.validate()
                 if try beginMerge(of: batches[0], among: all) { return try longMerge.finishMerge() }
             }
             try applyAtOnce(batches, among: all)
@@ -87,7 +86,7 @@ final class Receiver: DatabasePart {
     }
 
     private func beginMerge(of batch: Batch, among others: [Batch]) throws(TablesError) -> Bool {
-        let (context, long) = (try batch.body().context, try longValues.storeParts(of: batch.bytes))
+        let (context, long) = (try batch.context(), try longValues.storeParts(of: batch.bytes))
         return try transactions.withTransaction(peer: context.only(batch.author)) { () throws(TablesError) in
             guard batch.previous == transaction.progress[batch.author], try merger.missingDependency(of: batch) == nil
             else {
@@ -125,7 +124,7 @@ final class Receiver: DatabasePart {
 
     /// Merges another database's snapshot, and keeps the changes that the snapshot lacks.
     func resync(with snapshot: Bytes) throws(TablesError) {
-        let decoded = try Snapshot(snapshot)
+        let decoded = try snapshot.decoding(Snapshot.init)
         if try beginMerge(of: decoded, snapshot) { return try longMerge.finishMerge() }
         let missed = try missedChanges(in: decoded)
         try transactions.withTransaction(peer: decoded.progress) { () throws(TablesError) in

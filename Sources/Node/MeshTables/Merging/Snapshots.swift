@@ -11,8 +11,7 @@ final class Snapshots: DatabasePart {
     func snapshot(of tables: [Table], _ furtherRows: [Row] = []) throws(TablesError) -> Bytes {
         var header = WireWriter()
         header.byte(Batch.version)
-        transaction.progress.encode(into: &header)
-        try tombstones.compactionState.encode(into: &header)
+        header.values(transaction.progress, try tombstones.compactionState)
         var changes = ChangeWriter()
         for table in tables {
             changes.describe(table)

@@ -25,7 +25,7 @@ extension TableWriter {
             if let priority, let rival = other.priority, priority.beats(rival) || rival.beats(priority) {
                 return priority.beats(rival)
             }
-            return other.target.row.id.value.precedes(target.row.id.value)
+            return other.target.row.id < target.row.id
         }
     }
 
@@ -93,12 +93,12 @@ extension TableWriter {
     /// Returns the shared row that keeps a parked one out of the table by having one of its unique values.
     func rival(of target: Target) throws(TablesError) -> Row? {
         var rivalKey: [SQLValue]?
-        try connection.run("SAVEPOINT mesh_trial")
-        _ = try insertSilently(RemovedRow(values: target.values, rowid: nil)) { key in
-            rivalKey = key
-            return false
+        _ = try connection.withTrial { () throws(TablesError) in
+            try insertSilently(RemovedRow(values: target.values, rowid: nil)) { key in
+                rivalKey = key
+                return false
+            }
         }
-        try connection.run("ROLLBACK TO mesh_trial; RELEASE mesh_trial")
         guard let rivalKey, !rivalKey.contains(.null) else { return nil }
         return try store.shownRow(rivalKey, of: table)
     }

@@ -28,8 +28,8 @@ final class TableWriter: DatabasePart {
         self.view = parts.store.view(of: table, layout)
         self.table = table
         self.layout = layout
-        self.insertion = RowStatement("INSERT", layout.insertion)
-        self.deletion = RowStatement("DELETE", "FROM \(layout.quotedName) WHERE \(layout.keyCondition)")
+        self.insertion = layout.insertRow
+        self.deletion = layout.deleteRow
         self.isParent = parts.catalog.foreignKeys.contains { $0.parent == table.name.folded }
         super.init(parts)
     }
@@ -150,14 +150,9 @@ final class TableWriter: DatabasePart {
     private func renumber(_ values: [SQLValue], to id: SQLValue, _ update: RowStatement, _ arguments: [SQLValue])
         throws(TablesError) -> Bool
     {
-        try connection.run("SAVEPOINT mesh_renumbering")
-        defer { if !connection.isIdle { try? connection.run("RELEASE mesh_renumbering") } }
-        do throws(TablesError) {
+        try connection.withSavepoint { () throws(TablesError) in
             try triggerRunner.moveInVirtualTables(values, to: id, self)
             return try run(update, arguments)
-        } catch {
-            if !connection.isIdle { try connection.run("ROLLBACK TO mesh_renumbering") }
-            throw error
         }
     }
 
@@ -189,9 +184,7 @@ final class TableWriter: DatabasePart {
                 let isRenumbered =
                     layout.hasTriggers && layout.key(of: target.values) != key && !successors.contains(row.id)
                 let changed = isRenumbered ? Array(layout.fields.indices) : target.changed
-                let assignments = changed.map { layout.fields[$0].name }.assignments
-                let update = RowStatement(
-                    "UPDATE", "\(layout.quotedName) SET \(assignments) WHERE \(layout.keyCondition)")
+                let update = RowStatement("UPDATE", layout.update(of: changed))
                 // After a change that capture missed, the statement could find a row whose key is merely equal.
                 let arguments = changed.map { target.values[$0] } + key
                 guard let actual = try connection.row(key, layout),

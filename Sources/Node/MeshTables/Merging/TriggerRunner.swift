@@ -110,7 +110,7 @@ final class TriggerRunner: DatabasePart {
         guard !transaction.rollbacks.contains(where: { $0.table == table.name && $0.values.isEmpty }) else {
             return false
         }
-        let triggers = try connection.triggers().filter { $0.owner == nil && $0.table.folded == table.name.folded }
+        let triggers = try connection.triggers().filter { $0.isOfApplication(on: table.name) }
         var failure: String?
         func attempt(_ copies: [Connection.Trigger]) throws(TablesError) -> Bool {
             connection.enableTriggers(false)
@@ -156,9 +156,7 @@ final class TriggerRunner: DatabasePart {
     @_optimize(none)
     func moveInVirtualTables(_ values: [SQLValue], to id: SQLValue, _ writer: TableWriter) throws(TablesError) {
         let (layout, key) = (writer.layout, writer.layout.key[0])
-        let triggers = try connection.triggers().filter {
-            $0.owner == nil && $0.table.folded == writer.table.name.folded
-        }
+        let triggers = try connection.triggers().filter { $0.isOfApplication(on: writer.table.name) }
         let keyNames = [layout.fields[key].name.folded, "rowid", "_rowid_", "oid"]
         var copies: [Connection.Trigger] = []
         for name in try connection.strings("SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage = 0") {
@@ -188,9 +186,7 @@ final class TriggerRunner: DatabasePart {
             }
             for name in copies.map({ $0.name }) + blockers { try connection.run("DROP TRIGGER temp.\(quoted(name))") }
             file.hooks.filter = .all
-            let assignment = layout.definition.keyNames.assignments
-            try connection.run(
-                "UPDATE \(layout.quotedName) SET \(assignment) WHERE \(layout.keyCondition)", [values[key], id])
+            try connection.run("UPDATE \(layout.update(of: layout.key))", [values[key], id])
         } catch {
             guard let reason = error.rejection else { throw error }
             try connection.run("ROLLBACK TO mesh_move")
@@ -202,20 +198,22 @@ final class TriggerRunner: DatabasePart {
 
     /// Creates temporary triggers that skip what others write to ordinary unshared tables, and returns their names.
     private func blockWrites(of triggers: [Connection.Trigger]) throws(TablesError) -> [String] {
-        let query =
-            "SELECT name FROM pragma_table_list WHERE schema = 'main' AND type = 'table' AND name NOT GLOB 'sqlite_*'"
         var names: [String] = []
-        for table in try connection.strings(query) where catalog.sharedTable(named: table)?.layout == nil {
+        for table in try connection.ordinaryTables where catalog.sharedTable(named: table)?.layout == nil {
             let word = String(table.folded.prefix { !"\"'`".contains($0) })
-            for event in Self.events where triggers.contains(where: { $0.sql.folded.includes(word) }) {
-                let name = "mesh_block_\(names.count)"
-                try connection.run(
-                    "CREATE TEMP TRIGGER \(name) BEFORE \(event) ON main.\(quoted(table)) "
-                        + "BEGIN SELECT RAISE(IGNORE); END")
-                names.append(name)
-            }
+            if triggers.contains(where: { $0.sql.folded.includes(word) }) { try block(table, "block", &names) }
         }
         return names
+    }
+
+    /// Creates temporary triggers that skip all writes to a table, and appends their names.
+    private func block(_ table: String, _ purpose: String, _ names: inout [String]) throws(TablesError) {
+        for event in Self.events {
+            let name = "mesh_\(purpose)_\(names.count)"
+            try connection.run(
+                "CREATE TEMP TRIGGER \(name) BEFORE \(event) ON main.\(quoted(table)) BEGIN SELECT RAISE(IGNORE); END")
+            names.append(name)
+        }
     }
 
     /// Parks or returns a row without letting the application's triggers change its children in unshared tables.
@@ -223,13 +221,7 @@ final class TriggerRunner: DatabasePart {
     func keepingChildren(of table: Table, _ body: () throws(TablesError) -> Void) throws(TablesError) {
         var names: [String] = []
         for key in catalog.foreignKeys where key.parent == table.name.folded && table.layout?.hasTriggers == true {
-            for event in ["INSERT", "UPDATE", "DELETE"] where catalog.sharedTable(named: key.child) == nil {
-                let name = "mesh_keep_\(names.count)"
-                try connection.run(
-                    "CREATE TEMP TRIGGER \(name) BEFORE \(event) ON main.\(quoted(key.child)) "
-                        + "BEGIN SELECT RAISE(IGNORE); END")
-                names.append(name)
-            }
+            if catalog.sharedTable(named: key.child) == nil { try block(key.child, "keep", &names) }
         }
         defer { for name in names { try? connection.run("DROP TRIGGER IF EXISTS temp.\(name)") } }
         try body()
@@ -237,6 +229,8 @@ final class TriggerRunner: DatabasePart {
 }
 
 extension Connection.Trigger {
+    fileprivate func isOfApplication(on name: String) -> Bool { owner == nil && table.folded == name.folded }
+
     /// The folded keywords and names of the trigger.
     fileprivate var words: [String] {
         sql.folded.split { !$0.isLetter && !$0.isNumber && $0 != "_" }.map(String.init)

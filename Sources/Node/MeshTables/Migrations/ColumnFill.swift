@@ -67,25 +67,14 @@ struct ColumnFill {
 extension ColumnFill {
     func encode(into writer: inout WireWriter) {
         [entry].encodeEntries(into: &writer)
-        shown.encode(into: &writer)
-        for ids in [keptColumns, droppedColumns] {
-            writer.number(ids.count)
-            for id in ids { writer.number(id) }
-        }
+        writer.values(shown, keptColumns, droppedColumns)
     }
 
     init(from reader: inout WireReader, columnCount: Int) throws(WireError) {
         guard let entry = try [Entry](entriesFrom: &reader, columnCount: columnCount).first, entry.kind == .value else {
             throw .invalid("the first value of a column")
         }
-        func readIDs() throws(WireError) -> [Int] {
-            var ids: [Int] = []
-            for _ in 0..<(try reader.count(each: 1, limit: columnCount)) {
-                ids.append(Int(clamping: try reader.number()))
-            }
-            return ids
-        }
         self.init(entry: entry, shown: try SQLValue(from: &reader))
-        (keptColumns, droppedColumns) = (try readIDs(), try readIDs())
+        (keptColumns, droppedColumns) = (try reader.list(limit: columnCount), try reader.list(limit: columnCount))
     }
 }

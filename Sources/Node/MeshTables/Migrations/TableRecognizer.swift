@@ -30,7 +30,7 @@ final class TableRecognizer: DatabasePart {
     func recordPossibleSuccessors(excluding taken: [String]) throws(TablesError) {
         let (list, known) = ("SELECT value FROM json_each(?)", try connection.setting("tables"))
         let before = try connection.strings(list, [known]).map { $0.folded }
-        let after = try connection.strings("SELECT name FROM sqlite_schema WHERE type = 'table'").map { $0.folded }
+        let after = try connection.tableNames.map { $0.folded }
         for table in catalog.tables where table.wasCaptured {
             let names = try possibleSuccessors(of: table)
             let hasVanished = (names + [table.name.folded]).contains { before.contains($0) && !after.contains($0) }
@@ -38,13 +38,12 @@ final class TableRecognizer: DatabasePart {
             if hasVanished { new += after.filter { !before.contains($0) && !taken.contains($0) } }
             if table.description.presence == .present, !hasVanished { new = [] }
             guard new != names else { continue }
-            try connection.set("successors \(table.id)", to: .encoding { $0.strings(new) })
+            try connection.set("successors \(table.id)", toNames: new)
         }
     }
 
     private func possibleSuccessors(of table: Table) throws(TablesError) -> [String] {
-        try connection.setting("successors \(table.id)").decoding { reader throws(WireError) in try reader.strings() }
-            ?? []
+        try connection.names(inSetting: "successors \(table.id)")
     }
 
     /// Whether a table that is gone may have been renamed to one of these names, although its rows do not show that.
@@ -61,7 +60,7 @@ final class TableRecognizer: DatabasePart {
             if former.wasCaptured, former.description.presence == .dropped { batchLog.announce(table) }
             guard try mayContinue(former, as: table.description.names) else { continue }
             if try store.hasStoredRows(former),
-                try connection.hasRows("SELECT 1 FROM main.\(quoted(table.name)) LIMIT 1"),
+                try connection.hasRow(in: table.name),
                 transaction.progress[clock.author] > .zero
             {
                 // An author has one entry per cell, so the first rows would replace its entries under the former name.
@@ -194,7 +193,7 @@ final class TableRecognizer: DatabasePart {
     /// One that is no certain successor may be a private copy, so it is not shared unasked.
     func likelySuccessor(of table: Table) throws(TablesError) -> String? {
         guard table.description.presence == .present else { return nil }
-        for name in try connection.strings("SELECT name FROM sqlite_schema WHERE type = 'table'") {
+        for name in try connection.tableNames {
             if catalog.sharedTable(named: name) == nil, let other = try TableDefinition(name, connection),
                 try holdsRows(of: table, other)
             {
@@ -209,19 +208,18 @@ final class TableRecognizer: DatabasePart {
     /// Taking it as it is would delete all rows everywhere, together with concurrent changes to them.
     @_optimize(none)
     func isBeingRebuilt(_ table: Table, _ definition: TableDefinition) throws(TablesError) -> Bool {
-        guard table.wasCaptured, try !connection.hasRows("SELECT 1 FROM main.\(quoted(definition.name)) LIMIT 1") else {
+        guard table.wasCaptured, try !connection.hasRow(in: definition.name) else {
             return false
         }
         let keys = try store.sampleRows(of: table).compactMap { $0.shownKey }
         let names = table.presentColumns.map { table.columns[$0].names.current }
         let keyNames = table.key.map { table.columns[$0].names.current }
-        for name in try connection.strings("SELECT name FROM sqlite_schema WHERE type = 'table'") where !keys.isEmpty {
+        for name in try connection.tableNames where !keys.isEmpty {
             guard catalog.sharedTable(named: name) == nil, let copy = try TableDefinition(name, connection),
                 (keyNames.allSatisfy { copy.index(of: $0) != nil }),
                 names.count(where: { copy.index(of: $0) != nil }) >= min(names.count, definition.columns.count)
             else { continue }
-            let query = "SELECT 1 FROM main.\(quoted(name)) WHERE \(keyNames.condition) LIMIT 1"
-            for key in keys where try connection.hasRows(query, key) {
+            for key in keys where try connection.hasRow(in: name, keyNames, key) {
                 table.description.names.rename(to: definition.name)
                 return true
             }

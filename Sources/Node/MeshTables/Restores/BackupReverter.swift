@@ -173,7 +173,7 @@ final class BackupReverter: DatabasePart {
         guard let layout = table.writableLayout else { return }
         for key in try connection.all(layout.select(layout.definition.keyNames)) where !key.contains(.null) {
             guard try backup.row(key, layout) == nil else { continue }
-            try connection.run("DELETE FROM \(layout.quotedName) WHERE \(layout.keyCondition)", key)
+            try connection.run(layout.deleteRow.plain, key)
             (result.count, result.deletionCount) = (result.count + 1, result.deletionCount + 1)
         }
         let parkedKeys = Set(parked.map(layout.key(of:)))
@@ -185,10 +185,7 @@ final class BackupReverter: DatabasePart {
             result.count += 1
             if let current {
                 let changed = layout.cells.filter { current[$0] != old[$0] }
-                let assignments = changed.map { layout.fields[$0].name }.assignments
-                try connection.run(
-                    "UPDATE OR REPLACE \(layout.quotedName) SET \(assignments) WHERE \(layout.keyCondition)",
-                    changed.map { old[$0] } + key)
+                try connection.run("UPDATE OR REPLACE \(layout.update(of: changed))", changed.map { old[$0] } + key)
             } else {
                 try connection.run("INSERT OR REPLACE \(layout.insertion)", old)
             }

@@ -25,10 +25,7 @@ final class InheritedChanges: DatabasePart {
     /// Whether any inherited change waits for its confirmation.
     var hasInheritedRows: Bool {
         get throws(TablesError) {
-            if knownToHaveRows == nil {
-                knownToHaveRows = try !connection.settings(startingWith: Self.originalPrefix).isEmpty
-            }
-            return knownToHaveRows == true
+            try knownToHaveRows.cached(!connection.settings(startingWith: Self.originalPrefix).isEmpty)
         }
     }
 
@@ -45,12 +42,11 @@ final class InheritedChanges: DatabasePart {
 
     /// Returns the version for the changes without a note in a migrated table, if the original may have sent them.
     func takeUnnotedVersion(of table: Table) throws(TablesError) -> WriteVersion? {
-        guard case .blob(let bytes) = try connection.setting("inherits \(table.id)") else {
+        guard let version = try connection.setting("inherits \(table.id)").decoding(WriteVersion.init(from:)) else {
             return clock.inheritance?.includesUnnoted == true ? clock.inheritance?.version : nil
         }
         try connection.remove("inherits \(table.id)")
-        var reader = WireReader(bytes)
-        return try decoded { () throws(WireError) in try WriteVersion(from: &reader) }
+        return version
     }
 
     /// Records entries that are about to be written in the name of the original.
@@ -130,7 +126,7 @@ final class InheritedChanges: DatabasePart {
     private func add(_ inherited: InheritedRow, for row: Row) throws(TablesError) {
         invariant(!transaction.isDeferred, "inherited changes are recorded in the file itself")
         let version = inherited.version
-        try connection.set(try InheritedRow.name(of: row), to: inherited.encoded)
+        try connection.set(try InheritedRow.name(of: row), to: .encoding(inherited.encode))
         try connection.set(
             Self.originalPrefix + "\(version.author.rawValue)", to: SQLValue(unsigned: version.author.rawValue))
         (knownToHaveRows, hasNewRows) = (true, true)
@@ -141,9 +137,8 @@ final class InheritedChanges: DatabasePart {
     /// Compares the entries that have arrived for a row with its inherited change, if it has one.
     func confirmInherited(_ entries: [Entry], of row: Row) throws(TablesError) {
         guard try hasInheritedRows, case let name = try InheritedRow.name(of: row),
-            case let stored = try connection.setting(name), stored != .null
+            var inherited = try connection.setting(name).decoding(InheritedRow.init(from:))
         else { return }
-        var inherited = try InheritedRow(stored: stored)
         if let undone = inherited.entries.first, undone.kind == .deletion {
             guard let insertion = row.state.insertion, insertion.tag == undone.tag,
                 insertion.version.author == undone.version.author
@@ -167,7 +162,7 @@ final class InheritedChanges: DatabasePart {
         inherited.confirm(by: entries)
         guard !inherited.entries.isEmpty else { return try forget(inherited, name) }
         try listIfRepeated(&inherited, row)
-        try connection.set(name, to: inherited.encoded)
+        try connection.set(name, to: .encoding(inherited.encode))
     }
 
     private func forget(_ inherited: InheritedRow, _ name: String) throws(TablesError) {
@@ -237,7 +232,7 @@ final class InheritedChanges: DatabasePart {
         hasNewRows = false
         var (waiting, count): (Set<NodeID>, Int) = ([], 0)
         for found in try connection.settings(startingWith: InheritedRow.prefix) {
-            var inherited = try InheritedRow(stored: found[1])
+            var inherited = try found[1].bytes.decoding(InheritedRow.init(from:))
             let (name, original) = (found[0].string ?? "", inherited.version.author)
             if inherited.listingDay == 0, transaction.progress[original] > inherited.version.stamp,
                 let table = catalog.table(inherited.table)
@@ -245,7 +240,7 @@ final class InheritedChanges: DatabasePart {
                 try conflictLog.recordConflict(
                     Row(table, inherited.id), explanation: Self.explanation, lost: inherited.values)
                 inherited.listingDay = max(1, clock.today)
-                try connection.set(name, to: inherited.encoded)
+                try connection.set(name, to: .encoding(inherited.encode))
                 count += 1
             }
             if inherited.listingDay > 0, inherited.listingDay + Self.confirmationDays < clock.today {

@@ -33,27 +33,20 @@ struct InheritedRow {
     }
 }
 
-extension InheritedRow {
-    var encoded: SQLValue {
-        var writer = WireWriter()
+extension InheritedRow: WireCodable {
+    func encode(into writer: inout WireWriter) {
         writer.signed(table)
-        id.value.encode(into: &writer)
-        version.encode(into: &writer)
+        writer.values(id, version)
         entries.encodeEntries(into: &writer)
         writer.bytes(values)
         writer.signed(listingDay)
-        return .blob(Bytes(writer.take()))
     }
 
-    init(stored: SQLValue) throws(TablesError) {
-        var reader = WireReader(stored.bytes)
-        self = try decoded { () throws(WireError) in
-            InheritedRow(
-                table: try reader.signed(), id: EncodedKey(try SQLValue(from: &reader)),
-                version: try WriteVersion(from: &reader),
-                entries: try [Entry](entriesFrom: &reader, columnCount: 32_768),
-                values: try reader.sharedBytes(limit: Int(Int32.max)), listingDay: try reader.signed())
-        }
+    init(from reader: inout WireReader) throws(WireError) {
+        self.init(
+            table: try reader.signed(), id: try reader.field(), version: try reader.field(),
+            entries: try [Entry](entriesFrom: &reader, columnCount: 32_768),
+            values: try reader.sharedBytes(limit: Int(Int32.max)), listingDay: try reader.signed())
     }
 }
 

@@ -55,12 +55,8 @@ package struct SidecarCopy: WireCodable {
     init(_ content: Sidecar.Content) { self.content = content }
 
     package func encode(into writer: inout WireWriter) {
-        writer.number(UInt64(bitPattern: content.token))
-        writer.number(content.inode)
-        writer.number(content.stamp.rawValue)
-        writer.number(UInt64(bitPattern: content.noteTime))
-        writer.number(content.unnotedStamp.rawValue)
-        writer.number(content.journalMark)
+        writer.fields(UInt64(bitPattern: content.token), content.inode, content.stamp)
+        writer.fields(UInt64(bitPattern: content.noteTime), content.unnotedStamp, content.journalMark)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {

@@ -135,6 +135,34 @@ import MeshCore
         try value(text, values) != nil
     }
 
+    /// Whether a table has a row with these values in these columns; without columns, whether it has any.
+    func hasRow(in table: String, _ columns: [String] = [], _ values: [SQLValue] = []) throws(TablesError) -> Bool {
+        let condition = columns.isEmpty ? "1" : columns.condition
+        return try hasRows("SELECT 1 FROM main.\(quoted(table)) WHERE \(condition) LIMIT 1", values)
+    }
+
+    /// Runs a closure in a savepoint, and undoes its writes if it throws.
+    func withSavepoint<Result>(_ body: () throws(TablesError) -> Result) throws(TablesError) -> Result {
+        try run("SAVEPOINT mesh_step")
+        // A trigger of the application may have ended the whole transaction.
+        defer { if !isIdle { try? run("RELEASE mesh_step") } }
+        do {
+            return try body()
+        } catch {
+            if !isIdle { try run("ROLLBACK TO mesh_step") }
+            throw error
+        }
+    }
+
+    /// Runs a closure, and undoes its writes in any case.
+    func withTrial<Result>(_ body: () throws(TablesError) -> Result) throws(TablesError) -> Result {
+        try withSavepoint { () throws(TablesError) in
+            let result = try body()
+            try run("ROLLBACK TO mesh_step")
+            return result
+        }
+    }
+
     /// Whether no transaction is open.
     var isIdle: Bool { unsafe sqlite3_get_autocommit(handle) != 0 }
 
@@ -162,10 +190,6 @@ import MeshCore
     /// Copies the database page by page to a new file.
     ///
     /// `VACUUM INTO` of SQLite 3.40 damages unique indices of a table without a rowid that has a descending key.
-    func backUp(to path: String) throws(TablesError) {
-        try backUp(to: try Connection(path))
-    }
-
     func backUp(to target: Connection) throws(TablesError) {
         let statement = "copy to \(target.path)"
         guard try target.integer("PRAGMA page_count") == 0 else {

@@ -4,7 +4,7 @@ import MeshCore
 ///
 /// In the identity of a row, each part of the key also has an *origin*: a random number that tells apart equal ids that
 /// SQLite chose on different computers, or zero.
-struct EncodedKey: Hashable {
+struct EncodedKey: Hashable, Comparable, WireCodable {
     let value: SQLValue
 
     init(_ key: [SQLValue], origins: [UInt64] = []) {
@@ -23,6 +23,13 @@ struct EncodedKey: Hashable {
     /// Wraps an encoded key.
     init(_ value: SQLValue) { self.value = value }
 
+    init(from reader: inout WireReader) throws(WireError) { self.value = try SQLValue(from: &reader) }
+
+    func encode(into writer: inout WireWriter) { value.encode(into: &writer) }
+
+    /// Orders keys arbitrarily, but identically on all replicas.
+    static func < (left: EncodedKey, right: EncodedKey) -> Bool { left.value.precedes(right.value) }
+
     /// Whether a key of one column has an origin.
     var hasOrigin: Bool {
         get throws(TablesError) {
@@ -40,11 +47,9 @@ struct EncodedKey: Hashable {
         if case .integer = value, count == 1 { return ([value], []) }
         guard case .blob(let bytes) = value else { throw .invalid("the key of a row") }
         var reader = WireReader(bytes)
-        var (key, origins): ([SQLValue], [UInt64]) = ([], [])
-        for _ in 0..<count { key.append(try SQLValue(from: &reader)) }
+        var (key, origins) = (try reader.key(count: count), [UInt64]())
         if reader.remaining > 0 { for _ in 0..<count { origins.append(try reader.number()) } }
         try reader.finish()
-        guard !key.contains(.null) else { throw .invalid("the key of a row") }
         return (key, origins)
     }
 }

@@ -36,20 +36,6 @@ extension SQLValue {
         }
     }
 
-    /// Returns a blob with what a closure writes.
-    static func encoding(_ body: (inout WireWriter) -> Void) -> SQLValue {
-        var writer = WireWriter()
-        body(&writer)
-        return .blob(Bytes(writer.take()))
-    }
-
-    /// Decodes a blob, and returns `nil` for any other value.
-    func decoding<Value>(_ body: (inout WireReader) throws(WireError) -> Value) throws(TablesError) -> Value? {
-        guard case .blob(let bytes) = self else { return nil }
-        var reader = WireReader(bytes)
-        return try decoded { () throws(WireError) in try body(&reader) }
-    }
-
     /// Whether this is a string that starts like a JSON array.
     var startsArray: Bool {
         guard case .text(let text) = self else { return false }

@@ -91,10 +91,6 @@ import MeshCore
 
     func integer(_ column: Int) -> Int64 { unsafe sqlite3_column_int64(handle, Int32(column)) }
 
-    func text(_ column: Int) -> String { self[column].string ?? "" }
-
-    func bytes(_ column: Int) -> Bytes { self[column].bytes }
-
     subscript(column: Int) -> SQLValue { unsafe SQLValue(sqlite3_column_value(handle, Int32(column))) }
 
     /// All columns of the current row.

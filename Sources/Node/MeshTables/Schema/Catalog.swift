@@ -50,7 +50,7 @@ final class Catalog: DatabasePart {
         }
         // The rows of a rebuilt table may have been copied back; it has no triggers yet that would say so.
         for table in tables where table.isRebuilding {
-            if try connection.hasRows("SELECT 1 FROM main.\(quoted(table.name)) LIMIT 1") { return false }
+            if try connection.hasRow(in: table.name) { return false }
         }
         return true
     }
@@ -279,12 +279,11 @@ extension Catalog {
 extension Catalog {
     /// The names that a table had since it was last named for sharing, oldest first.
     func namesBeforeRenames(of table: Table) throws(TablesError) -> [String] {
-        try connection.setting("renamed \(table.id)").decoding { reader throws(WireError) in try reader.strings() }
-            ?? []
+        try connection.names(inSetting: "renamed \(table.id)")
     }
 
     func setNamesBeforeRenames(_ names: [String], of table: Table) throws(TablesError) {
-        try connection.set("renamed \(table.id)", to: .encoding { $0.strings(names) })
+        try connection.set("renamed \(table.id)", toNames: names)
     }
 
     /// Returns the name of a table that is not shared, and has a former name and most columns of a shared one.
@@ -330,6 +329,19 @@ extension Connection {
         var owner: Int64? { captureName?.table }
 
         var isInterim: Bool { owner != nil && sql.includes(CaptureTriggers.interimMark) }
+    }
+
+    /// The names of all tables.
+    var tableNames: [String] {
+        get throws(TablesError) { try strings("SELECT name FROM sqlite_schema WHERE type = 'table'") }
+    }
+
+    /// The names of the tables that are neither virtual, nor part of a virtual table, nor SQLite's own.
+    var ordinaryTables: [String] {
+        get throws(TablesError) {
+            try strings("SELECT name FROM pragma_table_list WHERE schema = 'main' AND type = 'table'")
+                .filter { !$0.hasPrefix("sqlite_") }
+        }
     }
 
     func triggers() throws(TablesError) -> [Trigger] {

@@ -243,10 +243,9 @@ package struct SchemaReview {
     /// A trigger decides by the rows of one machine, and neither refuses a remote change nor repeats its writes for it.
     @_optimize(none)
     private func triggers(of table: TableDefinition) throws(TablesError) -> [Finding] {
-        let query = "SELECT name, tbl_name, sql FROM sqlite_schema WHERE type = 'trigger' ORDER BY name"
-        return try connection.all(query).compactMap { found in
-            guard let name = found[0].string, CaptureTriggers.Name(name) == nil else { return nil }
-            let sql = SQLTokens(found[2].string ?? "")
+        let triggers = try connection.triggers().filter { $0.owner == nil }
+        return triggers.sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }.compactMap { trigger in
+            let (name, sql) = (trigger.name, SQLTokens(trigger.sql))
             let readsRows = zip(sql.all, sql.all.dropFirst()).contains { $0 != "delete" && $1 == "from" }
             let condition = cells(of: table, in: sql.all.drop { $0 != "on" }.dropFirst(2))
             let isRule = sql.all.contains("raise") && (readsRows || Set(condition).count > 1)
@@ -255,7 +254,7 @@ package struct SchemaReview {
             if let column = updates.compactMap({ computedColumn(of: table, in: $0.words) }).first {
                 return (.triggerValue, "\(place([column], in: table)) (trigger \(name))")
             }
-            let isOwn: Bool = found[1].string?.folded == table.name.folded
+            let isOwn: Bool = trigger.table.folded == table.name.folded
             guard isOwn && (isRule || deletes) || updates.contains(where: { !selectsOneRow(of: table, in: $0.words) })
             else { return nil }
             return (.triggerRule, "\(table.name) (trigger \(name))")

@@ -126,9 +126,7 @@ final class Table {
         for record in records {
             writer.number(record.position)
             writer.byte(record.affinity.rawValue)
-            writer.number(record.dropTime.rawValue)
-            writer.number(record.addTime.rawValue)
-            writer.flag(record.hasOtherRule)
+            writer.fields(record.dropTime, record.addTime, record.hasOtherRule)
         }
         if !fills.isEmpty { (lastFilledRow?.value ?? .null).encode(into: &writer) }
         for fill in fills { fill.encode(into: &writer) }
@@ -146,8 +144,7 @@ final class Table {
             records[id] = ColumnRecord(
                 position: Int(truncatingIfNeeded: try reader.number()),
                 affinity: Affinity(rawValue: try reader.byte()) ?? .blob,
-                dropTime: try HybridLogicalClock.Stamp(from: &reader),
-                addTime: try HybridLogicalClock.Stamp(from: &reader), hasOtherRule: try reader.flag())
+                dropTime: try reader.field(), addTime: try reader.field(), hasOtherRule: try reader.flag())
         }
         if reader.remaining > 0, case let id = try SQLValue(from: &reader), id != .null {
             lastFilledRow = EncodedKey(id)

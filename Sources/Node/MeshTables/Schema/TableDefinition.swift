@@ -166,12 +166,9 @@ struct TableDefinition {
 
     /// Returns an SQL condition that compares columns with parameters, as the index on some of this table's does.
     func condition(on names: [String], comparedAs indices: [Int]) -> String {
-        var parts: [String] = []
-        for (name, index) in zip(names, indices) {
-            parts.append(
-                "\(quoted(name)) = ?" + (collations[columns[index].name].map { " COLLATE \(quoted($0))" } ?? ""))
-        }
-        return parts.joined(separator: " AND ")
+        zip(names, indices).map { name, index in
+            "\(quoted(name)) = ?" + (collations[columns[index].name].map { " COLLATE \(quoted($0))" } ?? "")
+        }.joined(separator: " AND ")
     }
 
     func index(of column: String) -> Int? {
@@ -187,7 +184,7 @@ struct TableDefinition {
 
     /// Returns a name that SQLite tells from that of another column or table, and Swift's `==` does not.
     func ambiguousName(_ connection: Connection) throws(TablesError) -> String? {
-        let tables = try connection.strings("SELECT name FROM sqlite_schema WHERE type = 'table'")
+        let tables = try connection.tableNames
         let names = columns.map { $0.name } + generatedColumns
         // Folding changes the letter of a decomposed É and not the composed one, so it can also part two spellings.
         func isAmbiguous(_ name: String, among names: [String]) -> Bool {

@@ -49,7 +49,7 @@ struct Names: Equatable {
 }
 
 /// Whether the application has a table or column for which a database stores values.
-enum Presence: UInt8 {
+enum Presence: UInt8, Tagged {
     case present
     /// Other databases have it, and this one has never had it.
     case awaited
@@ -112,68 +112,43 @@ struct TableDescription: Equatable {
 extension Names: WireCodable {
     func encode(into writer: inout WireWriter) {
         writer.strings([current] + former)
-        writer.number(tokens.count)
-        for token in tokens { writer.number(token) }
+        writer.list(tokens)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         let names = try reader.strings()
         guard let first = names.first else { throw .invalid("a table or column without a name") }
         (current, former) = (first, Array(names.dropFirst()))
-        for _ in 0..<(try reader.count(limit: 32)) { tokens.append(try reader.number()) }
+        tokens = try reader.list(limit: 32)
     }
 }
 
-extension Presence: WireCodable {
-    func encode(into writer: inout WireWriter) { writer.byte(rawValue) }
+extension TableDescription.Column: WireCodable {
+    func encode(into writer: inout WireWriter) { writer.values(names, presence, rule) }
 
     init(from reader: inout WireReader) throws(WireError) {
-        let tag = try reader.byte()
-        guard let presence = Presence(rawValue: tag) else { throw .unknownTag(UInt64(tag)) }
-        self = presence
+        self.init(names: try reader.field(), presence: try reader.field(), rule: try reader.field())
     }
 }
 
 extension TableDescription: WireCodable {
     func encode(into writer: inout WireWriter) {
-        names.encode(into: &writer)
-        presence.encode(into: &writer)
+        writer.values(names, presence)
         writer.strings(namesakes)
-        writer.number(columnsDigest)
-        writer.number(tablesDigest)
-        writer.number(columns.count)
-        for column in columns {
-            column.names.encode(into: &writer)
-            column.presence.encode(into: &writer)
-            column.rule.encode(into: &writer)
-        }
-        writer.number(key.count)
-        for id in key { writer.number(id) }
+        writer.values(columnsDigest, tablesDigest)
+        writer.list(columns)
+        writer.list(key)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         self.init(names: try Names(from: &reader), presence: try Presence(from: &reader))
         namesakes = try reader.strings()
         (columnsDigest, tablesDigest) = (try reader.number(), try reader.number())
-        for _ in 0..<(try reader.count(each: 4, limit: 32_768)) {
-            let (names, presence) = (try Names(from: &reader), try Presence(from: &reader))
-            columns.append(Column(names: names, presence: presence, rule: try MergeRule(from: &reader)))
-        }
-        for _ in 0..<(try reader.count(limit: columns.count)) {
-            let id = try reader.number()
-            guard id < columns.count, !key.contains(Int(id)) else { throw .invalid("the key of a table") }
-            key.append(Int(id))
+        columns = try reader.list(each: 4, limit: 32_768)
+        key = try reader.list(limit: columns.count)
+        guard key.allSatisfy(columns.indices.contains), Set(key).count == key.count else {
+            throw .invalid("the key of a table")
         }
         guard !key.isEmpty else { throw .invalid("a table without a key") }
-    }
-}
-
-extension WireWriter {
-    mutating func strings(_ strings: [String]) { field(strings.map { Bytes($0) }) }
-}
-
-extension WireReader {
-    mutating func strings() throws(WireError) -> [String] {
-        try sharedByteStrings(limit: 65_536).map { String(decoding: $0.slice, as: UTF8.self) }
     }
 }

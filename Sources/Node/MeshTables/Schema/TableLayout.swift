@@ -41,6 +41,14 @@ final class TableLayout {
     /// An `INSERT` of all fields, without its first word.
     let insertion: String
 
+    var insertRow: RowStatement { RowStatement("INSERT", insertion) }
+    var deleteRow: RowStatement { RowStatement("DELETE", "FROM \(quotedName) WHERE \(keyCondition)") }
+
+    /// An `UPDATE` of some fields of one row, without its first word; their values precede the key.
+    func update(of indices: some Sequence<Int>) -> String {
+        "\(quotedName) SET \(indices.map { fields[$0].name }.assignments) WHERE \(keyCondition)"
+    }
+
     /// - Parameter ids: The column ID of each column of the definition.
     init(_ definition: TableDefinition, ids: [Int], rules: [MergeRule]) {
         let names = definition.columns.map { $0.name }

@@ -70,18 +70,15 @@ struct BookkeepingWrite {
 }
 
 /// The stored form.
-extension BookkeepingWrite {
+extension BookkeepingWrite: WireCodable {
     func encode(into writer: inout WireWriter) {
         writer.number(statement)
-        writer.number(values.count)
-        for value in values { value.encode(into: &writer) }
+        writer.list(values)
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         let statement = Int(clamping: try reader.number())
         guard statement < Self.statements.count else { throw .invalid("a staged write") }
-        let count = try reader.count(each: 1, limit: reader.remaining)
-        self.init(statement: statement, values: Array(reserving: count))
-        for _ in 0..<count { values.append(try SQLValue(from: &reader)) }
+        self.init(statement: statement, values: try reader.list(limit: reader.remaining))
     }
 }

@@ -51,7 +51,7 @@ final class LongMerge: DatabasePart {
         }
         let (changes, context): (Changes, SyncProgress)
         switch source {
-        case .batch(let batch)?: (changes, context) = (try batch.changes(), try batch.body().context)
+        case .batch(let batch)?: (changes, context) = (try batch.changes(), try batch.context())
         case .snapshot(let snapshot)?: (changes, context) = (snapshot.changes, snapshot.progress)
         case nil: return _ = try slice { () throws(TablesError) in try connection.remove(DatabaseFile.mergeSetting) }
         }
@@ -154,7 +154,10 @@ final class LongMerge: DatabasePart {
             return (position, nil)
         }
         let bytes = try connection.loggedBytes(found[1])
-        return (position, found[0] == .null ? .snapshot(try Snapshot(bytes)) : .batch(try Batch(stored: bytes)))
+        return (
+            position,
+            found[0] == .null ? .snapshot(try bytes.decoding(Snapshot.init)) : .batch(try Batch(stored: bytes))
+        )
     }
 
     private func complete(_ source: Source, with rest: Changes, freed: [FreedRow], at position: SQLValue)
@@ -162,7 +165,7 @@ final class LongMerge: DatabasePart {
     {
         switch source {
         case .batch(let batch):
-            let context = try batch.body().context
+            let context = try batch.context()
             try merger.listForgottenWrites(replacedBy: rest, of: batch, context: context)
             try merger.merge(rest, context: context)
             try batchLog.advanceProgress(to: batch.version)

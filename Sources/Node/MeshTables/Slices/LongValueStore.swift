@@ -14,7 +14,7 @@ extension Connection {
     func loggedBytes(_ value: SQLValue?) throws(TablesError) -> Bytes {
         guard let value, case .text = value else { return value?.bytes ?? Bytes() }
         var bytes: [UInt8] = []
-        try rows("SELECT batch FROM mesh_log WHERE author = ? ORDER BY n", [value]) { bytes += $0.bytes(0).slice }
+        try rows("SELECT batch FROM mesh_log WHERE author = ? ORDER BY n", [value]) { bytes += $0[0].bytes.slice }
         return Bytes(bytes)
     }
 
@@ -107,11 +107,9 @@ final class LongValueStore: DatabasePart {
             size == 0 || size + part[1].bytes.count <= file.pace.partSize
         {
             try connection.run("DELETE FROM mesh_log WHERE n = ?", [part[0]])
-            var reader = WireReader(part[1].bytes)
-            size += reader.remaining
-            while reader.remaining > 0 {
-                weight += try decoded { () throws(WireError) in try BookkeepingWrite(from: &reader) }.run(
-                    on: connection)
+            size += part[1].bytes.count
+            for write in try part[1].bytes.decodingAll(BookkeepingWrite.self) {
+                weight += try write.run(on: connection)
             }
         }
         guard size > 0 else { return false }

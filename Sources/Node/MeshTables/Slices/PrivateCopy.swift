@@ -40,10 +40,8 @@ final class PrivateCopy {
 
     @_optimize(none)
     private func recordWrites() throws(TablesError) {
-        let query =
-            "SELECT name FROM pragma_table_list WHERE schema = 'main' AND type = 'table' AND name NOT GLOB 'sqlite_*'"
         try connection.run("CREATE TEMP TABLE mesh_written (target, k0, k1)")
-        for (number, name) in try connection.strings(query).enumerated() {
+        for (number, name) in try connection.ordinaryTables.enumerated() {
             digests[name.folded] = try connection.schemaDigest(of: name)
             let target = BookkeepingWrite.targets.firstIndex { $0.name == name }
             let key = target.map { BookkeepingWrite.targets[$0].key } ?? []

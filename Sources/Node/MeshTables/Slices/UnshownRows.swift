@@ -73,10 +73,8 @@ final class UnshownRows: DatabasePart {
         for (urgency, ids) in ids {
             // Even an empty list is stored, because taking it also advances the table's `sqlite_sequence`.
             for start in stride(from: 0, to: max(1, ids.count), by: length) {
-                var writer = WireWriter()
-                for id in ids[start...].prefix(length) { id.value.encode(into: &writer) }
-                try file.set(
-                    "\(prefix(of: table, urgency)) \(name) \(1 << 40 + start)", to: .blob(Bytes(writer.take())))
+                let list = SQLValue.encoding { for id in ids[start...].prefix(length) { id.encode(into: &$0) } }
+                try file.set("\(prefix(of: table, urgency)) \(name) \(1 << 40 + start)", to: list)
             }
         }
         table.hasUnshownRows = true
@@ -128,10 +126,7 @@ final class UnshownRows: DatabasePart {
             while count + ids.count < limit,
                 let found = try connection.all(query, [SQLValue(prefix(of: table, urgency))]).first
             {
-                var reader = WireReader(found[1].bytes)
-                try decoded { () throws(WireError) in
-                    while reader.remaining > 0 { ids.append(EncodedKey(try SQLValue(from: &reader))) }
-                }
+                ids += try found[1].bytes.decodingAll(EncodedKey.self)
                 hasList = try connection.remove(found[0].string ?? "")
             }
             if hasList { table.markBehind(ids) }

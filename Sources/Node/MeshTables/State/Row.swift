@@ -42,8 +42,7 @@ final class Row {
     /// Decodes the columns `k`, `alias` and `state` of `mesh_rows`.
     convenience init(_ table: Table, stored: Statement) throws(TablesError) {
         self.init(table, EncodedKey(stored[0]))
-        var reader = WireReader(stored.bytes(2))
-        try decoded { () throws(WireError) in
+        try stored[2].bytes.decoding { reader throws(WireError) in
             state = RowState(stored: try [Entry](entriesFrom: &reader, columnCount: table.columns.count))
             wasShown = try reader.flag()
             shown = writtenValues(count: try reader.count(each: 1, limit: table.columns.count))

@@ -64,6 +64,15 @@ extension Connection {
         try run("INSERT OR REPLACE INTO mesh_state (name, value) VALUES (?, ?)", [SQLValue(name), value])
     }
 
+    /// Returns the list of names that a setting holds, which is empty if there is none.
+    func names(inSetting name: String) throws(TablesError) -> [String] {
+        try setting(name).decoding { reader throws(WireError) in try reader.strings() } ?? []
+    }
+
+    func set(_ name: String, toNames names: [String]) throws(TablesError) {
+        try set(name, to: .encoding { $0.strings(names) })
+    }
+
     /// Returns whether the setting existed.
     @discardableResult
     func remove(_ name: String) throws(TablesError) -> Bool {

@@ -78,7 +78,7 @@ final class RowStore: DatabasePart {
     /// Returns the rows with some identities, in the order of those.
     func rows(_ ids: Set<EncodedKey>, of table: Table) throws(TablesError) -> [Row] {
         try file.expectRows(ids.count)
-        return try ids.sorted { $0.value.precedes($1.value) }.map { id throws(TablesError) in try row(id, of: table) }
+        return try ids.sorted().map { id throws(TablesError) in try row(id, of: table) }
     }
 
     /// Returns the version of a row that takes precedence over the file's, if any.
@@ -130,9 +130,7 @@ final class RowStore: DatabasePart {
 
     /// Returns the rows with an origin for which SQLite chose an id.
     func rows(firstNumbered id: SQLValue, of table: Table) throws(TablesError) -> [Row] {
-        var writer = WireWriter()
-        id.encode(into: &writer)
-        let start = writer.take()
+        let start = Bytes.encoding(id.encode).storage
         let bounds = [start, start + repeatElement(0xff, count: 11)].map { SQLValue.blob(Bytes($0)) }
         var rows: [Row] = []
         for case let source? in [connection, file.overlay] {

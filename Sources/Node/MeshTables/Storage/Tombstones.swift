@@ -15,10 +15,7 @@ final class Tombstones: DatabasePart {
 
     /// For each author, the latest write that belonged to a freed row.
     var freed: SyncProgress {
-        get throws(TablesError) {
-            try connection.setting("freed").decoding { reader throws(WireError) in try SyncProgress(from: &reader) }
-                ?? SyncProgress()
-        }
+        get throws(TablesError) { try connection.setting("freed").decoding(SyncProgress.init(from:)) ?? SyncProgress() }
     }
 
     func addFreed(_ more: SyncProgress) throws(TablesError) {
@@ -97,12 +94,7 @@ final class Tombstones: DatabasePart {
 
     /// Whether any row from before the sharing was deleted and freed.
     var hasDeletedHashes: Bool {
-        get throws(TablesError) {
-            if knownToHaveHashes == nil {
-                knownToHaveHashes = try connection.hasRows("SELECT 1 FROM mesh_deleted LIMIT 1")
-            }
-            return knownToHaveHashes == true
-        }
+        get throws(TablesError) { try knownToHaveHashes.cached(connection.hasRow(in: "mesh_deleted")) }
     }
 
     /// Whether a row from before the sharing with this identity was deleted and freed.

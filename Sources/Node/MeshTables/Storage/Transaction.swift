@@ -78,3 +78,13 @@ enum Detour {
     /// The transaction has exceeded its ``Transaction/rowLimit``.
     case rehearse
 }
+
+extension Optional {
+    /// Returns the wrapped value of a cache, after computing it if there is none.
+    mutating func cached(_ compute: @autoclosure () throws(TablesError) -> Wrapped) throws(TablesError) -> Wrapped {
+        if let value = self { return value }
+        let value = try compute()
+        self = value
+        return value
+    }
+}
