@@ -148,8 +148,7 @@ extension SharedDatabase {
             batchLog.markDraftAsRepair()
             for key in keys {
                 guard let row = try store.shownRow(key, of: shared) else { continue }
-                try editor.write(row.state.entries, to: row)
-                store.markChanged(row)
+                try editor.change(row, by: row.state.entries)
             }
         }
         return keys

@@ -43,7 +43,7 @@ final class BatchLog: DatabasePart {
     }
 
     func advanceProgress(to version: WriteVersion) throws(TablesError) {
-        transaction.progress[version.author] = max(version.stamp, transaction.progress[version.author])
+        transaction.progress.include(version)
         guard !transaction.isDeferred else { return }
         try connection.run(Bookkeeping.advanceAuthor, version.values)
     }

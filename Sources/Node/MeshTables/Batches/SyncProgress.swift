@@ -18,12 +18,15 @@ public struct SyncProgress: Hashable, Sendable, WireCodable {
     /// Whether this vector includes the batch of a write.
     func includes(_ version: WriteVersion) -> Bool { self[version.author] >= version.stamp }
 
+    /// Advances the vector to a version, unless it is further already.
+    mutating func include(_ version: WriteVersion) { self[version.author] = max(self[version.author], version.stamp) }
+
     /// The latest timestamp of any author.
     var latest: HybridLogicalClock.Stamp { stamps.values.max() ?? .zero }
 
     /// Advances the vector by a batch, unless an earlier batch of its author is missing.
     public mutating func add(_ batch: Batch) {
-        if batch.previous <= self[batch.author] { self[batch.author] = max(batch.stamp, self[batch.author]) }
+        if batch.previous <= self[batch.author] { include(batch.version) }
     }
 
     /// Returns the pointwise minimum: the batches that both vectors include.

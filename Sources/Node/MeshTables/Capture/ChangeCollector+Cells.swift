@@ -11,11 +11,11 @@ extension ChangeCollector {
         return Entry(column: field.id, kind: .value, rank: rank, version: version, tag: shared.origin, value: shared.id)
     }
 
-    func overwrite(_ column: Int, in state: RowState, _ entries: inout [Entry]) {
-        for entry in state[column] where entry.kind == .value && entry.isLive && entry.version.author != version.author
-        {
-            entries.append(entry.overwritten)
-        }
+    /// Returns the entries for a plain write that has seen a state.
+    func entries(writing value: SQLValue, _ field: TableLayout.Field, over seen: RowState) throws(TablesError)
+        -> [Entry]
+    {
+        seen.overwriting(field.id, by: version.author) + [try entry(value, field)]
     }
 
     /// Adds the entries for a change of a counter, of which the original of a copied file may have sent a part.
@@ -54,7 +54,7 @@ extension ChangeCollector {
         guard field.rule == .counter, let restored = restoredCounters[field.id], let new = value.integer else {
             return false
         }
-        overwrite(field.id, in: state, &entries)
+        entries += state.overwriting(field.id, by: version.author)
         let base = SQLValue.integer(restored &- state.sum(field.id))
         entries.append(Entry(column: field.id, kind: .value, version: version, value: base))
         addIncrement(of: field.id, from: restored, to: new, state, tag: tag, to: &entries)
@@ -75,11 +75,11 @@ extension ChangeCollector {
         intent: Entry.Intent = .update, to entries: inout [Entry]
     ) throws(TablesError) {
         if addRestoration(of: value, field, over: seen, tag: tag, to: &entries) { return }
-        overwrite(field.id, in: seen, &entries)
+        entries += seen.overwriting(field.id, by: version.author)
         if field.rule == .counter, case .integer(let count) = value {
             // The counter starts at zero, unless it was shared earlier with another value and not deleted. A row that
             // is shared later may be a copy of this one, and so must not add to it.
-            let wasDeleted = try seen.has(.deletion, Entry.wholeRow) ? true : tombstones.wasDeletedBefore(row)
+            let wasDeleted = try seen.hasDeletion ? true : tombstones.wasDeletedBefore(row)
             let rank: Entry.Rank = wasDeleted ? .backfill : .preexisting
             entries.append(Entry(column: field.id, kind: .value, rank: rank, version: version, value: 0))
             return addIncrement(of: field.id, from: 0, to: count, RowState(), tag: tag, to: &entries)
@@ -180,24 +180,22 @@ extension ChangeCollector {
             // The increments stay, and are added to whatever integer wins.
             entry.value = .integer((entry.value.integer ?? 0) &- state.sum(field.id))
         }
+        var seen = Array(state[field.id])
         if row.table.mayBeOutdated,
             try store.value(of: field.id, rule: field.rule, in: state)?.isEquivalent(to: old) == false
         {
             // The table has not shown what arrived while it could not be written, so that is concurrent.
-            overwrite(
-                field.id, in: RowState(stored: state[field.id].filter { $0.value.isEquivalent(to: old) }), &entries)
+            seen.removeAll { !$0.value.isEquivalent(to: old) }
         } else if field.rule == .lastWriterWins, let winner = state.winner(.value, field.id), winner.rank == .write,
             winner.version.author != version.author, try isMigrating(field.id, of: row.table)
         {
             // The writes of other computers remain as conflicts.
-            overwrite(field.id, in: RowState(stored: state[field.id].filter { $0.rank < .write }), &entries)
-        } else if field.rule == .lastWriterWins, !isFullyNoted, case let losers = state.losers, !losers.isEmpty {
+            seen.removeAll { $0.rank == .write }
+        } else if field.rule == .lastWriterWins, !isFullyNoted {
             // The write may be older than the conflicts of its cell, or they were hidden while the table was unshared.
-            overwrite(field.id, in: RowState(stored: state[field.id].filter { !losers.contains($0) }), &entries)
-        } else {
-            overwrite(field.id, in: state, &entries)
+            seen.removeAll(where: state.losers.contains)
         }
-        entries.append(entry)
+        entries += RowState(stored: seen).overwriting(field.id, by: version.author) + [entry]
         guard field.rule == .set || state.has(.element, field.id) else { return }
         let before = Set(try connection.elements(of: old) ?? [])
         let after = Set(try connection.elements(of: value) ?? [])

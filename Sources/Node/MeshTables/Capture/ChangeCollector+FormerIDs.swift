@@ -50,8 +50,7 @@ extension ChangeCollector {
             case let row = try store.row(.init(touch.key, origins: [origin]), of: table),
             row.state.entries.isEmpty
         else { return }
-        try editor.write([Entry(kind: .deletion, version: clock.version())], to: row)
-        try store.save(row)
+        try editor.save(row, with: [Entry(kind: .deletion, version: clock.version())])
     }
 
     /// Returns the row that a noted reference means if its id is a former one; the projection then corrects the table.

@@ -2,21 +2,12 @@ import MeshCore
 
 /// Finding the origins that tell rows with equal integer ids apart.
 extension ChangeCollector {
-    /// A row's integer id as all replicas know it.
-    struct SharedID {
-        var id: SQLValue
-        var origin: UInt64 = 0
-        /// Whether the row is new in this batch.
-        var isNew: Bool = false
-    }
 
     /// Returns the identity of a row that is in the table, and whether a part of its key is a newly chosen id.
     func identity(
         of touch: TouchedRows.Touch, _ shown: Row?, _ table: Table, _ layout: TableLayout
     ) throws(TablesError) -> (id: EncodedKey, isNew: Bool) {
-        guard layout.key.contains(where: { layout.fields[$0].idSource != nil }) else {
-            return (EncodedKey(touch.key), false)
-        }
+        guard layout.hasIDsInKey else { return (EncodedKey(touch.key), false) }
         var parts: [SharedID] = []
         for (index, value) in zip(layout.key, touch.key) {
             let part =
@@ -24,7 +15,7 @@ extension ChangeCollector {
                 ? try sharedID(value, touch, shown, table) : try sharedID(value, in: layout.fields[index])
             parts.append(part)
         }
-        return (EncodedKey(parts.map { $0.id }, origins: parts.map { $0.origin }), parts.contains { $0.isNew })
+        return (EncodedKey(parts: parts), parts.contains { $0.isNew })
     }
 
     /// Returns the row to which a value refers, or the value itself if the column holds no automatic ids.
@@ -77,7 +68,7 @@ extension ChangeCollector {
                 guard try idIndex.key(of: row) == key else { continue }
                 let cells = layout.cells.filter { values[$0] != .null }
                 let equal = cells.count { row[shown: layout.fields[$0].id] == .some(values[$0]) }
-                guard equal > 0, equal * 2 >= cells.count, let origin = try row.id.parts(count: 1).origins.first else {
+                guard equal > 0, equal * 2 >= cells.count, let origin = try row.origin else {
                     continue
                 }
                 rows.setOrigin(origin, at: index)

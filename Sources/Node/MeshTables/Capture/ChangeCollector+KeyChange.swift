@@ -69,8 +69,7 @@ extension ChangeCollector {
             if var insertion = own {
                 // Other computers recognize outdated copies and duplicates by this.
                 insertion.value = row.id.value
-                try editor.write([insertion], to: copy)
-                try store.save(copy)
+                try editor.save(copy, with: [insertion])
             }
         }
         try store.save(row)

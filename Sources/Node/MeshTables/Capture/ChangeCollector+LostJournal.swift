@@ -25,8 +25,7 @@ extension ChangeCollector {
             let row: Row = try store.row(id, of: table)
             // A row with this first id may have been renumbered since.
             guard row.shownKey == nil else { continue }
-            try editor.write([Entry(kind: .deletion, version: sent)], to: row)
-            try store.save(row)
+            try editor.save(row, with: [Entry(kind: .deletion, version: sent)])
         }
         var fresh: TouchedRows.Touch = touch
         (fresh.isInherited, fresh.isInsertionInherited, fresh.inheritedCounters) = (false, false, nil)

@@ -86,7 +86,7 @@ extension ChangeCollector {
             parkedKeys[table.id] = keys
         }
         guard let layout = table.layout, let parked = parkedKeys[table.id], !parked.isEmpty else { return }
-        let key = try deleted.id.parts(count: table.key.count).key
+        let key = try deleted.firstKey
         var collations = key.map { _ in Collation.binary }
         if let shownKey, !table.isAppendOnly, try connection.row(matching: shownKey, layout) == nil {
             collations = layout.definition.keyCollations

@@ -25,10 +25,7 @@ extension ChangeCollector {
                     entries.append(entry)
                 }
             }
-            if !entries.isEmpty {
-                try editor.write(entries, to: row)
-                try store.save(row)
-            }
+            if !entries.isEmpty { try editor.save(row, with: entries) }
             try identifyParents(inKeyOf: row, at: indices, layout)
         }
         table.isBehind = true
@@ -46,17 +43,15 @@ extension ChangeCollector {
     /// Gives a row that only this database has inserted the identity in which its parents have their origins.
     @_optimize(none)
     private func identifyParents(inKeyOf row: Row, at indices: [Int], _ layout: TableLayout) throws(TablesError) {
-        let insertions = row.state[Entry.wholeRow].filter { $0.kind == .insertion && $0.isLive }
+        let insertions = row.state.liveInsertions
         guard var insertion = insertions.first, insertions.count == 1, insertion.rank == .write,
             insertion.version.author == clock.author
         else { return }
-        var (key, origins) = try row.id.parts(count: layout.key.count)
-        if origins.isEmpty { origins = key.map { _ in 0 } }
-        for (position, index) in layout.key.enumerated() where indices.contains(index) && origins[position] == 0 {
-            guard let parent = try lateParent(key[position], in: layout.fields[index]) else { continue }
-            (key[position], origins[position]) = (parent.id, parent.origin)
+        var key = try row.keyParts
+        for (position, index) in layout.key.enumerated() where indices.contains(index) && key[position].origin == 0 {
+            key[position] = try lateParent(key[position].id, in: layout.fields[index]) ?? key[position]
         }
-        let id = EncodedKey(key, origins: origins)
+        let id = EncodedKey(parts: key)
         guard id != row.id else { return }
         let successor = try store.row(id, of: row.table)
         guard successor.shownKey == nil else { return }

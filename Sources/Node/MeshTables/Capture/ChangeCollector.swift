@@ -112,8 +112,7 @@ final class ChangeCollector: DatabasePart {
             for id in try parking.identities(in: table) {
                 let row = try store.row(id, of: table)
                 guard row.state.isAlive, row.state.winner(.value, field.id) == nil else { continue }
-                try editor.write([try entry(fill.frequent, field, rank: .declaredDefault)], to: row)
-                try store.save(row)
+                try editor.save(row, with: [try entry(fill.frequent, field, rank: .declaredDefault)])
                 let name = "\(table.name) \(try idIndex.key(of: row).listed)"
                 notify("\(name) is parked, and gets the most frequent \(field.name), \(fill.frequent)")
             }
@@ -329,7 +328,7 @@ final class ChangeCollector: DatabasePart {
         {
             entries.append(Entry(kind: .insertion, isLive: false, version: inheritance.version, tag: insertion.tag))
         }
-        if layout.hasAutomaticIDs, let origin = try row.id.parts(count: 1).origins.first,
+        if layout.hasAutomaticIDs, let origin = try row.origin,
             try idIndex.number(of: origin) != nil
         {
             if isPreexisting {
@@ -355,8 +354,7 @@ final class ChangeCollector: DatabasePart {
                 try addFill(values[index], fill, field, row, to: &entries)
             } else if field.rule == .counter, predecessor != nil, !row.state.isAlive {
                 // Two computers that make the same change of the key must not add up the values that they carry over.
-                overwrite(field.id, in: seen, &entries)
-                entries.append(try entry(values[index], field))
+                entries += try self.entries(writing: values[index], field, over: seen)
             } else {
                 try addInsertion(
                     of: values[index], field, row, over: seen, tag: insertion.tag, intent: intent, to: &entries)

@@ -91,11 +91,7 @@ final class TableScan {
             let entries = row.state[layout.fields[index].id]
             if entries.contains(where: { $0.tag == 0 && $0.value.referencedID != nil }) { return true }
         }
-        guard !layout.hasAutomaticIDs else { return false }
-        for (position, index) in layout.key.enumerated() where layout.fields[index].idSource != nil {
-            let origins = try row.id.parts(count: layout.key.count).origins
-            if origins.isEmpty || origins[position] == 0 { return true }
-        }
-        return false
+        guard !layout.hasAutomaticIDs, layout.hasIDsInKey else { return false }
+        return try zip(layout.key, row.keyParts).contains { layout.fields[$0].idSource != nil && $1.origin == 0 }
     }
 }

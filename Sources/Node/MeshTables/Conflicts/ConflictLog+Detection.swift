@@ -25,8 +25,7 @@ extension ConflictLog {
                 if before.entries.contains(where: isUnseenWrite) { try recordLostRow(values, row, state: before) }
             }
             guard joined.contains(where: { isUnseenWrite($0) && !before.entries.contains($0) }) else { return }
-            var update = RowState()
-            update.join(joined.filter { $0.kind != .deletion })
+            let update = RowState(joining: joined.filter { $0.kind != .deletion })
             var values = try store.values(of: update, row.table)
             if let deleted = row.deletedCounters {
                 for id in counters { values[id] = try store.value(of: id, rule: .counter, in: deleted) }
@@ -179,8 +178,8 @@ extension ConflictLog {
 
     /// Lists a row whose deletion has no effect, because it was concurrent with its merge into another.
     func listDeletionDuringMerge(of row: Row, before: RowState, joined entries: [Entry]) throws(TablesError) {
-        guard !before.isAlive, before.has(.deletion, Entry.wholeRow), entries.first?.kind == .deletion else { return }
-        let sides: [[Entry]] = [Array(before[Entry.wholeRow]), entries].map { $0.filter { $0.kind == .deletion } }
+        guard !before.isAlive, before.hasDeletion, entries.first?.kind == .deletion else { return }
+        let sides: [[Entry]] = [before.entries(.deletion), entries.filter { $0.kind == .deletion }]
         let isMerge: [Bool] = sides.map { $0.contains { if case .blob = $0.value { true } else { false } } }
         guard isMerge[0] != isMerge[1], !sides.joined().contains(where: { $0.value == Entry.duplicate }) else { return }
         try recordConflict(row, explanation: "it was deleted while another computer merged it into a row that stays")

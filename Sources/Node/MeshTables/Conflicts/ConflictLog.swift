@@ -189,8 +189,11 @@ final class ConflictLog: DatabasePart {
     }
 
     /// Records the present values of a row that is about to be deleted or replaced.
-    func recordLoss(of row: Row, isReplaced: Bool = false) throws(TablesError) {
-        try recordLostRow(try store.values(of: row.state, row.table), row, isReplaced: isReplaced)
+    ///
+    /// - Parameter withOrigins: Whether its references keep their origins, by which they follow their parents.
+    func recordLoss(of row: Row, withOrigins: Bool = false, isReplaced: Bool = false) throws(TablesError) {
+        let values = try store.values(of: row.state, row.table)
+        try recordLostRow(values, row, state: withOrigins ? row.state : RowState(), isReplaced: isReplaced)
     }
 
     /// Records a conflict of a row unless it already has one with this explanation.

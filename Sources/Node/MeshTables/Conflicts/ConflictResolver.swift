@@ -114,8 +114,7 @@ final class ConflictResolver: DatabasePart {
                 try collector.addInsertion(
                     of: values[index], layout.fields[index], row, over: row.state, tag: tag, to: &entries)
             }
-            try editor.write(entries, to: row)
-            store.markChanged(row)
+            try editor.change(row, by: entries)
             return true
         }
     }

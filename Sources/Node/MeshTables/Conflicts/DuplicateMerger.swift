@@ -42,7 +42,7 @@ final class DuplicateMerger: DatabasePart {
                 isNamed || !redirectedRows.isDisjoint(with: [row.reference, rival.reference])
             else { continue }
             guard !outgoing.contains(rival.id) else { continue }
-            let kept = writer.view.shownValues(of: rival)
+            let kept = rival.shownValues(layout)
             if row.isYounger(than: rival), promotedRows.insert(row.reference).inserted {
                 try promote(target, to: kept, layout)
                 outgoing.insert(rival.id)
@@ -66,8 +66,7 @@ final class DuplicateMerger: DatabasePart {
         }
         var entries: [Entry] = []
         for index in cells {
-            collector.overwrite(layout.fields[index].id, in: row.state, &entries)
-            entries.append(try collector.entry(values[index], layout.fields[index]))
+            entries += try collector.entries(writing: values[index], layout.fields[index], over: row.state)
         }
         if !entries.isEmpty { try editor.write(entries, to: row) }
         store.markChanged(row)
@@ -82,14 +81,13 @@ final class DuplicateMerger: DatabasePart {
     {
         let row = parked.row
         if layout.cells.contains(where: { parked.values[$0] != kept[$0] }) {
-            try conflictLog.recordLostRow(try store.values(of: row.state, row.table), row, state: row.state)
+            try conflictLog.recordLoss(of: row, withOrigins: true)
         }
-        try editor.write(row.state.deletion(marked: .encoding(heir.id.value.encode)), to: row)
-        store.markChanged(row)
+        try editor.change(row, by: row.state.deletion(marked: .encoding(heir.id.value.encode)))
         for link in catalog.links where link.parent === row.table {
             let (old, new) = (link.parentFields.map { parked.values[$0] }, link.parentFields.map { kept[$0] })
-            guard old != new, let childLayout = link.child.writableLayout else { continue }
-            let writer = store.view(of: link.child, childLayout)
+            guard old != new else { continue }
+            let writer = store.view(of: link.child, link.childLayout)
             for child in try parking.liveParkedRows(of: link.child) {
                 let target = try writer.target(of: child)
                 guard zip(link.childFields, old).allSatisfy({ target.values[$0].isEquivalent(to: $1) }) else {
@@ -107,22 +105,19 @@ final class DuplicateMerger: DatabasePart {
     ) throws(TablesError) {
         let (layout, collector) = (writer.layout, ChangeCollector(parts))
         collector.version = clock.version()
-        var (key, origins) = try child.row.id.parts(count: layout.key.count)
-        if origins.isEmpty { origins = key.map { _ in 0 } }
+        var key = try child.row.keyParts
         var (values, entries): ([SQLValue], [Entry]) = (child.values, [])
         for (index, value) in changes {
             values[index] = value
             if let position = layout.key.firstIndex(of: index) {
-                let shared = try collector.sharedID(value, in: layout.fields[index])
-                (key[position], origins[position]) = (shared.id, shared.origin)
+                key[position] = try collector.sharedID(value, in: layout.fields[index])
             } else {
-                collector.overwrite(layout.fields[index].id, in: child.row.state, &entries)
-                entries.append(try collector.entry(value, layout.fields[index]))
+                entries += try collector.entries(writing: value, layout.fields[index], over: child.row.state)
             }
         }
         if !entries.isEmpty { try editor.write(entries, to: child.row) }
         store.markChanged(child.row)
-        let successor = try store.row(EncodedKey(key, origins: origins), of: writer.table)
+        let successor = try store.row(EncodedKey(parts: key), of: writer.table)
         redirectedRows.insert(successor.reference)
         guard successor.id != child.row.id else { return }
         if !successor.state.isAlive {
@@ -131,14 +126,13 @@ final class DuplicateMerger: DatabasePart {
                 let field = layout.fields[index]
                 // A reference keeps its origin, because its parent may be parked too.
                 let reference = child.row.state.winner(.value, field.id).flatMap { $0.tag == 0 ? nil : $0 }
-                collector.overwrite(field.id, in: successor.state, &entries)
+                entries += successor.state.overwriting(field.id, by: clock.author)
                 entries.append(
                     Entry(
                         column: field.id, kind: .value, version: clock.version(), tag: reference?.tag ?? 0,
                         value: reference?.value ?? values[index]))
             }
-            try editor.write(entries, to: successor)
-            store.markChanged(successor)
+            try editor.change(successor, by: entries)
         }
         try merge(child, into: try writer.target(of: successor).values, of: successor, layout)
     }

@@ -5,9 +5,9 @@ struct ParentChange {
     let table: TableDefinition
     var old: [SQLValue]
     /// The new values; `nil` if the row was deleted.
-    let new: [SQLValue]?
+    var new: [SQLValue]?
     /// What the author of the change had seen; `nil` if that is unknown.
-    let context: SyncProgress?
+    var context: SyncProgress?
     /// Whether this database made the change, so that it concerns all children.
     var isLocal: Bool = false
     /// Whether the row only got another automatic id, which references follow whatever their action.
@@ -26,10 +26,6 @@ struct ParentChange {
     var heir: [SQLValue]?
     /// The shared row whose change this is, or has caused this one.
     var row: Row?
-
-    init(_ table: TableDefinition, old: [SQLValue], new: [SQLValue]?, context: SyncProgress?) {
-        (self.table, self.old, self.new, self.context) = (table, old, new, context)
-    }
 }
 
 /// Runs the actions of foreign keys for remote changes, during which SQLite's own enforcement is off.
@@ -181,36 +177,36 @@ final class ForeignKeyActions: DatabasePart {
         if change.isRenumbering { action = .cascade } else if change.isArrival { action = .none }
         let heir = parentIndices == change.table.key ? change.heir : nil
         if heir != nil { action = .cascade } else if change.isParking, change.new == nil { return [] }
-        var isTaken = false
-        if let shared {
-            isTaken = try connection.hasRow(in: key.parent, key.parentColumns, old)
-            if isTaken, change.origin == nil {
-                try listChildren(rows, ofReplaced: old, by: change, key, shared)
-                return []
+        let isTaken = shared == nil ? false : try connection.hasRow(in: key.parent, key.parentColumns, old)
+        if let shared, isTaken, change.origin == nil {
+            try listChildren(rows, ofReplaced: old, by: change, key, shared)
+            return []
+        }
+        func concernedRows() throws(TablesError) -> [[SQLValue]] {
+            guard let shared else { return rows }
+            var concerned: [[SQLValue]] = []
+            for row in rows where try isConcerned(row, of: shared, by: change, key, isTaken: isTaken) {
+                concerned.append(row)
             }
+            return concerned
         }
         var (reference, alternative): ([SQLValue]?, [SQLValue]?)
         switch action {
         case .cascade: reference = heir ?? change.new.map { new in parentIndices.map { new[$0] } }
         case .setNull: reference = old.map { _ in .null }
         case .setDefault:
-            reference = []
-            for name in key.childColumns {
-                reference?.append(
-                    try connection.evaluate(default: child.index(of: name).flatMap { child.columns[$0].defaultValue }))
+            reference = try key.childColumns.map { name throws(TablesError) in
+                try connection.evaluate(default: child.index(of: name).flatMap { child.columns[$0].defaultValue })
             }
         case .none:
             guard old.count == 1, let id = old[0].referencedID?.integer, let origin = change.origin,
                 parentIndices == change.table.key
             else { return [] }
             guard isTaken else {
-                guard let parent = catalog.sharedTable(named: key.parent) else { return [] }
-                for found in rows {
-                    let values = Array(found[..<child.columns.count])
-                    if let shared, try !isConcerned(values, of: shared, by: change, key, isTaken: false) { continue }
-                    try idIndex.noteMissingID(old[0], origin: origin, of: parent, isShared: shared != nil)
-                    break
+                guard let parent = catalog.sharedTable(named: key.parent), try !concernedRows().isEmpty else {
+                    return []
                 }
+                try idIndex.noteMissingID(old[0], origin: origin, of: parent, isShared: shared != nil)
                 return []
             }
             // The id now belongs to a row that the child's author did not mean, and which must not adopt it.
@@ -221,16 +217,11 @@ final class ForeignKeyActions: DatabasePart {
             ]
         }
         guard reference != old else { return [] }
-        var actions: [Action] = []
-        for found in rows {
-            let values = Array(found[..<child.columns.count])
-            if let shared, try !isConcerned(values, of: shared, by: change, key, isTaken: isTaken) { continue }
-            actions.append(
-                Action(
-                    cause: change, values: values, locator: Array(found[child.columns.count...]), reference: reference,
-                    alternative: alternative, isPlaceholder: alternative != nil))
+        return try concernedRows().map {
+            Action(
+                cause: change, values: Array($0[..<child.columns.count]), locator: Array($0[child.columns.count...]),
+                reference: reference, alternative: alternative, isPlaceholder: alternative != nil)
         }
-        return actions
     }
 
     /// Lists the concurrently written children of a row that has given up their reference to another row.
@@ -267,10 +258,10 @@ final class ForeignKeyActions: DatabasePart {
         }
         if let orphan = change.orphan, orphan != row.reference { return false }
         let columns = key.childColumns.compactMap { table.description.column(named: $0) }
-        let origins = try row.id.parts(count: table.key.count).origins
         let writes = row.writes(of: columns)
         if isTaken, let column = columns.first {
-            let meant = table.key.firstIndex(of: column).map { origins.isEmpty ? 0 : origins[$0] } ?? writes.first?.tag
+            let parts = try row.keyParts
+            let meant = table.key.firstIndex(of: column).map { parts[$0].origin } ?? writes.first?.tag
             guard (meant == change.origin) != change.isArrival else { return false }
             // A reference from before the sharing does not know its parent's origin.
             if change.isArrival, writes.contains(where: { $0.rank < .write }) { return false }
@@ -355,7 +346,7 @@ final class ForeignKeyActions: DatabasePart {
             guard try connection.row(key, layout) == nil, let row = try store.shownRow(key, of: table),
                 listed.insert(row.reference).inserted
             else { continue }
-            try conflictLog.recordLostRow(try store.values(of: row.state, table), row, state: row.state)
+            try conflictLog.recordLoss(of: row, withOrigins: true)
         }
     }
 
@@ -383,9 +374,10 @@ final class ForeignKeyActions: DatabasePart {
         for (name, value) in zip(key.childColumns, action.reference ?? []) {
             if let index = child.index(of: name) { new?[index] = value }
         }
-        var change = ParentChange(child, old: action.values, new: new, context: action.cause.context)
-        (change.isRenumbering, change.isLocal) = (action.cause.isRenumbering, action.cause.isLocal || shared != nil)
-        (change.isParking, change.row) = (action.cause.isParking, action.cause.row)
+        let cause = action.cause
+        let change = ParentChange(
+            table: child, old: action.values, new: new, context: cause.context, isLocal: cause.isLocal || shared != nil,
+            isRenumbering: cause.isRenumbering, isParking: cause.isParking, row: cause.row)
         if shared == nil, new == nil { try conflictLog.recordCascade(of: action.values, in: child, from: key.parent) }
         if shared == nil, let reference = action.reference, action.cause.new == nil, !action.cause.isParking {
             notify(

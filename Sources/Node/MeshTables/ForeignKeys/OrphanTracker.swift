@@ -27,13 +27,13 @@ final class OrphanTracker: DatabasePart {
                         of: row, at: index, layout, in: table, hasReturned: returned.contains(row.reference),
                         deletions: deletions)
                 else { continue }
-                let values = store.view(of: table, parentLayout).shownValues(of: parent)
-                var change = ParentChange(parentLayout.definition, old: values, new: nil, context: nil)
                 // If the deletion of the right parent is known, its action runs as it does at the orphan's author.
-                change.isArrival = !meant.state.has(.deletion, Entry.wholeRow)
-                (change.isLocal, change.orphan) = (true, row.reference)
-                change.origin = try (change.isArrival ? parent : meant).id.parts(count: 1).origins.first ?? 0
-                changes.append(change)
+                let isArrival = !meant.state.hasDeletion
+                changes.append(
+                    ParentChange(
+                        table: parentLayout.definition, old: parent.shownValues(parentLayout), isLocal: true,
+                        origin: try (isArrival ? parent : meant).origin ?? 0, isArrival: isArrival,
+                        orphan: row.reference))
             }
         }
         return changes
@@ -47,13 +47,8 @@ final class OrphanTracker: DatabasePart {
         throws(TablesError) -> (parent: Row, meant: Row)?
     {
         let (column, position) = (layout.fields[index].id, layout.key.firstIndex(of: index))
-        guard var write = position == nil ? row.state.winner(.value, column) : row.state.insertion else { return nil }
-        var shown = row[shown: column]
-        if let position {
-            let (key, origins) = try row.id.parts(count: layout.key.count)
-            (write.value, write.tag) = (key[position], origins.isEmpty ? 0 : origins[position])
-            shown = row.shownKey?[position]
-        }
+        guard let write = try row.write(of: column) else { return nil }
+        let shown = position.map { row.shownKey?[$0] } ?? row[shown: column]
         let earlier = transaction.earlierProgress
         // A row from before the sharing is no news to a database that has had another copy of it.
         let hadCopy =
@@ -69,33 +64,27 @@ final class OrphanTracker: DatabasePart {
         let meant = EncodedKey([firstID], origins: [write.tag])
         guard let parent = try store.shownRow(withID: id, of: table) else {
             let original = try store.row(meant, of: table)
-            let isDeleted = original.state.has(.deletion, Entry.wholeRow)
+            let isDeleted = original.state.hasDeletion
             // An application leaves the orphan by itself if it deletes the parent of a row that it has seen, or refers
             // to a row whose deletion it has seen.
             var isMissed = isDeleted ? deletions[original.reference]?.includes(write.version) != true : write.tag != 0
             if isMissed, write.tag == 0, let context, context[write.version.author] == write.version.stamp {
                 isMissed = try mayLackDeletion(of: original, context)
             }
-            if isMissed {
-                try idIndex.noteMissingID(id, origin: write.tag, of: table, isShared: true)
-            }
+            if isMissed { try idIndex.noteMissingID(id, origin: write.tag, of: table, isShared: true) }
             return nil
         }
         guard write.tag != 0, parent.id != meant, case let original = try store.row(meant, of: table),
             !original.wasDuplicate
         else { return nil }
-        if hasReturned, !original.state.isAlive, try !parent.id.parts(count: 1).origins.isEmpty {
-            return (parent, original)
-        }
+        if hasReturned, !original.state.isAlive, try parent.origin != nil { return (parent, original) }
         // An application that has seen the row may have given it the orphan on purpose.
-        if let renumbering = original.state.winner(.number, Entry.wholeRow),
+        if let renumbering = original.state.renumbering,
             !(context ?? earlier).includes(renumbering.version)
         {
             return (parent, original)
         }
-        guard let context, let claim = parent.state.winner(.number, Entry.wholeRow) ?? parent.state.insertion else {
-            return nil
-        }
+        guard let context, let claim = parent.claim else { return nil }
         return earlier.includes(claim.version) && !context.includes(claim.version) ? (parent, original) : nil
     }
 
@@ -123,13 +112,12 @@ final class OrphanTracker: DatabasePart {
         for (table, id) in idIndex.takeReusedIDs() {
             // An application that chooses the id gives the orphans a parent on purpose.
             guard let layout = table.layout, let row = try store.shownRow([id], of: table),
-                let origin = try row.id.parts(count: 1).origins.first
+                let origin = try row.origin
             else { continue }
             if try idIndex.isMissingID(id, of: table) {
-                let values = store.view(of: table, layout).shownValues(of: row)
-                var change = ParentChange(layout.definition, old: values, new: nil, context: nil)
-                (change.isArrival, change.isLocal, change.origin) = (true, true, origin)
-                changes.append(change)
+                let old = row.shownValues(layout)
+                changes.append(
+                    ParentChange(table: layout.definition, old: old, isLocal: true, origin: origin, isArrival: true))
             }
             let former = try idIndex.forgetMissingID(id, of: table)
             if former != .null, former.unsigned != origin { try listUnsharedChildren(of: row, id: id, layout) }
@@ -176,42 +164,30 @@ extension OrphanTracker {
     @_optimize(none)
     func mergedParents(of rows: [Row]) throws(TablesError) -> [ParentChange] {
         var changes: [ParentChange] = []
-        for link in catalog.links {
-            guard let layout = link.child.layout, let parent = link.parent.layout, link.parentFields == parent.key,
-                try connection.setting("merged \(link.parent.id)") != .null
-            else { continue }
-            let view = store.view(of: link.child, layout)
-            for row in rows where row.table === link.child && row.shownKey != nil {
-                let values = view.shownValues(of: row)
-                let reference = link.childFields.map { values[$0] }
-                guard !reference.contains(.null),
-                    case let meant = try identity(ofParentOf: row, reference, link, layout),
-                    let heir = try keyOfHeir(of: try store.row(meant, of: link.parent))
+        for link in catalog.links where link.refersToKey {
+            guard try connection.setting("merged \(link.parent.id)") != .null else { continue }
+            for row in rows where row.table === link.child {
+                guard let reference = link.shownReference(of: row),
+                    let heir = try keyOfHeir(of: try parent(of: row, reference, link))
                 else { continue }
-                var old = [SQLValue](repeating: .null, count: parent.fields.count)
-                for (index, value) in zip(parent.key, reference) { old[index] = value }
-                var change = ParentChange(parent.definition, old: old, new: nil, context: nil)
-                (change.isLocal, change.orphan, change.heir) = (true, row.reference, heir)
-                changes.append(change)
+                changes.append(link.deletion(of: reference, concerning: row, heir: heir))
             }
         }
         return changes
     }
 
-    /// Returns the identity of the row whose key a reference means.
-    func identity(ofParentOf row: Row, _ reference: [SQLValue], _ link: TableLink, _ layout: TableLayout)
-        throws(TablesError) -> EncodedKey
-    {
-        let (key, origins) = try row.id.parts(count: layout.key.count)
-        let parts: [(value: SQLValue, origin: UInt64)] = zip(link.childFields, reference).map { index, shown in
-            if let position = layout.key.firstIndex(of: index) {
-                return (key[position], origins.isEmpty ? 0 : origins[position])
-            }
-            return row.state.winner(.value, layout.fields[index].id).map { ($0.value, $0.tag) } ?? (shown, 0)
+    /// Returns the row whose key a reference means.
+    func parent(of row: Row, _ reference: [SQLValue], _ link: TableLink) throws(TablesError) -> Row {
+        let key = try row.keyParts
+        let meant = zip(link.childFields, reference).map { index, shown in
+            let write = row.state.winner(.value, link.childLayout.fields[index].id)
+            var part =
+                link.childLayout.key.firstIndex(of: index).map { key[$0] }
+                ?? SharedID(id: write.map { $0.value } ?? shown, origin: write?.tag ?? 0)
+            if part.origin != 0 { part.id = part.id.referencedID ?? part.id }
+            return part
         }
-        return EncodedKey(
-            parts.map { $0.origin == 0 ? $0.value : $0.value.referencedID ?? $0.value },
-            origins: parts.map { $0.origin })
+        return try store.row(EncodedKey(parts: meant), of: link.parent)
     }
 }
 
@@ -224,30 +200,18 @@ extension OrphanTracker {
     func noteLateChildren(among rows: [Int64: [Row]]) throws(TablesError) {
         let earlier = transaction.earlierProgress
         for link in catalog.links {
-            guard let children = rows[link.child.id], let layout = link.child.writableLayout,
-                let parent = link.parent.writableLayout
-            else { continue }
+            guard let children = rows[link.child.id] else { continue }
             let deleted: [Row] = (rows[link.parent.id] ?? []).filter { $0.isNewlyDeleted && !$0.state.isAlive }
             let contexts = Set(deleted.compactMap { $0.remoteContext })
-            let view = store.view(of: link.child, layout)
-            let columns = link.childFields.map { layout.fields[$0].id }
-            let condition = link.parentFields.map { parent.fields[$0].name }.condition
-            let query = "SELECT 1 FROM \(parent.quotedName) WHERE \(condition)"
             for child in children where child.shownKey != nil {
                 guard let context = child.remoteContext, !deleted.isEmpty || !context.covers(earlier) else { continue }
-                var writes = child.writes(among: child.writes(of: columns), unseenBy: earlier)
-                let values = view.shownValues(of: child)
-                let reference = link.childFields.map { values[$0] }
-                guard !writes.isEmpty, !reference.contains(.null), try !connection.hasRows(query, reference) else {
-                    continue
-                }
+                var writes = child.writes(among: child.writes(of: link.childColumns), unseenBy: earlier)
+                guard !writes.isEmpty, let reference = link.shownReference(of: child),
+                    try !link.hasParent(reference, in: connection)
+                else { continue }
                 // A deletion that has arrived together with the child may have seen it.
                 var seen: Set<SyncProgress> = contexts
-                if link.parentFields == parent.key,
-                    case let meant = try store.row(
-                        try identity(ofParentOf: child, reference, link, layout), of: link.parent),
-                    meant.state.has(.deletion, Entry.wholeRow)
-                {
+                if link.refersToKey, case let meant = try parent(of: child, reference, link), meant.state.hasDeletion {
                     seen = meant.isNewlyDeleted ? Set([meant.remoteContext].compactMap { $0 }) : []
                 }
                 for context in seen { writes = child.writes(among: writes, unseenBy: context) }

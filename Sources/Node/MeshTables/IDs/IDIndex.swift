@@ -50,8 +50,8 @@ final class IDIndex: DatabasePart {
 
     /// Indexes the current id of a row by its origin.
     func recordNumber(of row: Row) throws(TablesError) {
-        guard row.table.key.count == 1, let new = row.state.winner(.number, Entry.wholeRow)?.value,
-            let origin = try row.id.parts(count: 1).origins.first
+        guard row.table.key.count == 1, let new = row.state.renumbering?.value,
+            let origin = try row.origin
         else { return }
         let old = try key(of: row)[0]
         guard old != new else { return }
@@ -65,9 +65,7 @@ final class IDIndex: DatabasePart {
     }
 
     func highestID(of table: Table, _ layout: TableLayout) throws(TablesError) -> Int64 {
-        let name = layout.definition.keyNames.quotedList
-        let id = layout.choosesIDs ? name : "CAST(\(name) AS INTEGER)"
-        let highest = try connection.integer("SELECT max(\(id)) FROM \(layout.quotedName)")
+        let highest = try connection.integer("SELECT max(\(layout.integerID)) FROM \(layout.quotedName)")
         let query = "SELECT seq FROM sqlite_sequence WHERE name = ?"
         return try connection.compilationError(query) == nil
             ? max(highest, try connection.integer(query, [SQLValue(table.name)])) : highest
@@ -91,7 +89,7 @@ extension IDIndex {
 
     /// Records that the table has shown a renumbered row under an id.
     func reserve(_ id: SQLValue, for row: Row) throws(TablesError) {
-        guard let entry = row.state.winner(.number, Entry.wholeRow) else { return }
+        guard let entry = row.state.renumbering else { return }
         try connection.set(reservationName(of: id, row.table), to: .encoding { $0.values(row.id, entry.version) })
     }
 
@@ -166,7 +164,7 @@ extension IDIndex {
         guard let layout = table.layout, layout.hasAutomaticIDs, layout.usesSequence else { return nil }
         let query: String = """
             SELECT seq FROM sqlite_sequence WHERE name = ? AND typeof(seq) = 'integer'
-            AND seq > (SELECT coalesce(max(\(layout.definition.keyNames.quotedList)), 0) FROM \(layout.quotedName))
+            AND seq > (SELECT coalesce(max(\(layout.keyList)), 0) FROM \(layout.quotedName))
             """
         guard let sequence = try connection.value(query, [SQLValue(table.name)]) else { return nil }
         let row: Row = Row(table, EncodedKey([sequence], origins: [Row.sequenceMarkOrigin]))

@@ -21,7 +21,7 @@ extension Renumberer {
 
     private func member(_ row: Row) throws(TablesError) -> Member? {
         guard let insertion = row.state.insertion, try row.id.hasOrigin,
-            let firstID = try row.id.parts(count: 1).key[0].integer, let id = try idIndex.key(of: row)[0].integer
+            let firstID = try row.firstKey[0].integer, let id = try idIndex.key(of: row)[0].integer
         else { return nil }
         // Rows that were set aside return as a snapshot, although the version vector includes them.
         let isNew =
@@ -41,7 +41,7 @@ extension Renumberer {
         let contexts = Set(moving.compactMap { $0.row.remoteContext })
         let compacted = moving.isEmpty ? SyncProgress() : try batchLog.compactedBatches()
         return moving.filter { member in
-            if member.row.state.has(.number, Entry.wholeRow) { return member.isLeader }
+            if member.row.state.isRenumbered { return member.isLeader }
             guard highest &- member.firstID > reach, let insertion = member.row.state.insertion else {
                 return true
             }
@@ -57,13 +57,10 @@ extension Renumberer {
     {
         var known: [EncodedKey: Member] = [:]
         func add(_ row: Row) throws(TablesError) { known[row.id] = try member(row) }
-        let name = layout.definition.keyNames.quotedList
-        let id = layout.choosesIDs ? name : "CAST(\(name) AS INTEGER)"
+        let id = layout.integerID
         func addRows(above low: Int64, where condition: String = "1") throws(TablesError) {
-            let query = "SELECT \(name) FROM \(layout.quotedName) WHERE \(id) > ? AND \(condition)"
-            for key in try connection.all(query, [.integer(low)]) {
-                if let row = try store.shownRow(key, of: table) { try add(row) }
-            }
+            let condition = "\(id) > ? AND \(condition)"
+            for row in try store.shownRows(of: table, layout, where: condition, [.integer(low)]) { try add(row) }
         }
         for row in changed + moving { try add(row) }
         // A row that arrives or moves can be below a leader, or be a leader that has passed other rows.
@@ -87,9 +84,9 @@ extension Renumberer {
         if let lowest = first.map({ $0.id }).min() { try addRows(above: lowest) }
         let (listed, following) = (Set(moving.map { $0.id }), followers(among: known, of: leaders))
         let all = moving + following.map { $0.row }.filter { !listed.contains($0.id) }
-        let leading = leaders + following.filter { $0.isLeader || !$0.row.state.has(.number, Entry.wholeRow) }
+        let leading = leaders + following.filter { $0.isLeader || !$0.row.state.isRenumbered }
         let ids = Set(leading.map { $0.row.id })
-        if all.contains(where: { !ids.contains($0.id) && !$0.state.has(.number, Entry.wholeRow) }) {
+        if all.contains(where: { !ids.contains($0.id) && !$0.state.isRenumbered }) {
             notify("old rows of \(table.name) get new ids without the many rows after them, which changes their order")
         }
         // Each author's rows are sorted within the places that they have in the list.

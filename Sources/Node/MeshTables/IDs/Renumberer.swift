@@ -23,9 +23,7 @@ final class Renumberer: DatabasePart {
         try noticeRemoteIDs()
         let changed = Dictionary(grouping: store.changedRows) { $0.table.id }
         for table in catalog.tablesFromParents {
-            guard let layout = table.writableLayout, let rows = changed[table.id],
-                layout.key.contains(where: { layout.fields[$0].idSource != nil })
-            else { continue }
+            guard let layout = table.writableLayout, let rows = changed[table.id], layout.hasIDsInKey else { continue }
             let hasRows = try store.hasStoredRows(table)
             if layout.hasAutomaticIDs, try idIndex.hasNumbers { try keepHigherIDs(of: rows) }
             var latecomers: Set<EncodedKey> = []
@@ -74,12 +72,12 @@ final class Renumberer: DatabasePart {
         var next = highest
         // Replicas with other rows choose ranges that overlap, again and again. As in Ethernet's backoff, a second
         // attempt is therefore spread, over enough ids that most ranges miss each other.
-        if rows.contains(where: { $0.state.has(.number, Entry.wholeRow) }), next < 1 << 62 {
+        if rows.contains(where: { $0.state.isRenumbered }), next < 1 << 62 {
             next += Int64([SQLValue(unsigned: clock.author.rawValue), .integer(next)].digest % UInt64(8 * rows.count))
         }
         for row in rows {
             // Above the highest possible id, SQLite also chooses at random.
-            let number = next == .max ? Int64((try row.id.parts(count: 1).origins.first ?? 0) >> 2) : next + 1
+            let number = next == .max ? Int64((try row.origin ?? 0) >> 2) : next + 1
             invariant(number > next || next == .max, "a new id is above all that are in use")
             next = max(next, number)
             try renumber(row, to: .integer(number), leads: leaders.contains(row.id))
@@ -91,8 +89,7 @@ final class Renumberer: DatabasePart {
         let entry = Entry(kind: .number, version: clock.version(), tag: leads ? 1 : 0, value: number)
         // A wrong clock may have given them later timestamps.
         let later = row.state[Entry.wholeRow].filter { $0.kind == .number && $0.isLive && $0.version > entry.version }
-        try editor.write(later.map { $0.overwritten } + [entry], to: row)
-        store.markChanged(row)
+        try editor.change(row, by: later.map { $0.overwritten } + [entry])
     }
 
     /// Returns which of the rows that claim one id need a new one, oldest first.
@@ -146,8 +143,7 @@ final class Renumberer: DatabasePart {
                 continue
             }
             if original != values { try conflictLog.recordLoss(of: row) }
-            try editor.write(row.state.deletion(marked: Entry.duplicate), to: row)
-            store.markChanged(row)
+            try editor.change(row, by: row.state.deletion(marked: Entry.duplicate))
         }
         return remaining
     }
@@ -164,15 +160,10 @@ final class Renumberer: DatabasePart {
             for field in layout.fields {
                 guard let former = field.idSource.flatMap({ numbers[$0] }) else { continue }
                 // One query per column reads a table without an index on it only once.
-                let list = former.compactMap { $0.number.referencedID?.integer }.map { "\($0), \"\($0)\"" }.joined(
-                    separator: ", ")
-                let query = """
-                    SELECT \(layout.definition.keyNames.quotedList) FROM \(layout.quotedName)
-                    WHERE \(quoted(field.name)) IN (SELECT value FROM json_each(?))
-                    """
-                for key in try connection.all(query, [SQLValue("[\(list)]")]) {
-                    if let row = try store.shownRow(key, of: table) { store.markChanged(row) }
-                }
+                let ids = former.compactMap { $0.number.referencedID?.integer }.map { "\($0), \"\($0)\"" }
+                let list = SQLValue("[\(ids.joined(separator: ", "))]")
+                let condition = "\(quoted(field.name)) IN (SELECT value FROM json_each(?))"
+                for row in try store.shownRows(of: table, layout, where: condition, [list]) { store.markChanged(row) }
                 transaction.touchedTables.insert(table.id)
             }
         }
@@ -188,7 +179,7 @@ final class Renumberer: DatabasePart {
         }
         // Only with `AUTOINCREMENT` can an application expect that the id of a deleted row stays unused.
         guard layout.usesSequence, let context = row.remoteContext else { return false }
-        let isRenumbered = row.state.has(.number, Entry.wholeRow)
+        let isRenumbered = row.state.isRenumbered
         // The context of a snapshot or first share says nothing about what the writer of a row had seen.
         var isUnexplained: Bool = false
         if row.shownKey == nil || isRenumbered, let claim = row.claim, try row.id.hasOrigin {
@@ -203,8 +194,7 @@ final class Renumberer: DatabasePart {
             guard other.id != row.id, !other.state.isAlive, !other.wasDuplicate, !other.isSequenceMark else {
                 return false
             }
-            return other.state[Entry.wholeRow].contains { deletion in
-                guard deletion.kind == .deletion else { return false }
+            return other.state.entries(.deletion).contains { deletion in
                 let wasKnown: Bool = other.shownKey != nil || transaction.earlierProgress.includes(deletion.version)
                 return isRenumbered || !context.includes(deletion.version) || isUnexplained && wasKnown
             }
@@ -213,7 +203,7 @@ final class Renumberer: DatabasePart {
 
     /// Undoes the renumberings that would move a row of the table to a lower id.
     private func keepHigherIDs(of rows: [Row]) throws(TablesError) {
-        for row in rows where row.state.isAlive && row.state.has(.number, Entry.wholeRow) {
+        for row in rows where row.state.isAlive && row.state.isRenumbered {
             guard let shown = row.shownKey?[0].referencedID?.integer,
                 let new = try idIndex.key(of: row)[0].referencedID?.integer,
                 new < shown, shown < 1 << 62
@@ -247,10 +237,8 @@ extension Renumberer {
     func identifyRenumberedParents() throws(TablesError) {
         guard try idIndex.hasNumbers else { return }
         var unsaved: [Row.Reference: [Row]] = [:]
-        for row in store.changedRows where row.table.key.count == 1 {
-            guard try row.id.hasOrigin else { continue }
-            let id = EncodedKey(try row.id.parts(count: row.table.key.count).key)
-            unsaved[Row.Reference(table: row.table.id, id: id), default: []].append(row)
+        for row in store.changedRows where row.table.key.count == 1 ? try row.id.hasOrigin : false {
+            unsaved[Row.Reference(table: row.table.id, id: EncodedKey(try row.firstKey)), default: []].append(row)
         }
         for row in store.changedRows { _ = try identifyRenumberedParents(of: row, unsaved: unsaved) }
     }
@@ -272,7 +260,7 @@ extension Renumberer {
                 for parent in own.isEmpty ? candidates : own where entry.tag == 0 {
                     guard try isMeant(parent, by: entry, of: row, id: id) else { continue }
                     // The version stays, so adding the origin does not change which value wins.
-                    entry.tag = try parent.id.parts(count: 1).origins.first ?? 0
+                    entry.tag = try parent.origin ?? 0
                     entries.append(entry)
                 }
             }
@@ -283,8 +271,8 @@ extension Renumberer {
 
     /// Whether the author of a reference had a row under its first id, and had not heard of its renumbering.
     private func isMeant(_ parent: Row, by write: Entry, of child: Row, id: SQLValue) throws(TablesError) -> Bool {
-        let numbers = parent.state[Entry.wholeRow].filter { $0.kind == .number }.map { $0.version }
-        let insertions = parent.state[Entry.wholeRow].filter { $0.kind == .insertion }.map { $0.version }
+        let numbers = parent.state.entries(.number).map { $0.version }
+        let insertions = parent.state.entries(.insertion).map { $0.version }
         guard !numbers.isEmpty else { return false }
         let isOwn = insertions.contains { $0.author == write.version.author && $0 <= write.version }
         if isOwn, numbers.allSatisfy({ $0.stamp > write.version.stamp }) { return true }
@@ -316,10 +304,10 @@ extension RowState {
 
 extension Row {
     /// The entry that has given the row its id.
-    var claim: Entry? { state.winner(.number, Entry.wholeRow) ?? state.insertion }
+    var claim: Entry? { state.renumbering ?? state.insertion }
 
     /// Whether the row has a new id, above which the later rows of its author must be.
-    var leadsLaterRows: Bool { state.winner(.number, Entry.wholeRow)?.tag == 1 }
+    var leadsLaterRows: Bool { state.renumbering?.tag == 1 }
 
     /// Whether an application has inserted or updated the row since its table was shared.
     fileprivate var isWritten: Bool {

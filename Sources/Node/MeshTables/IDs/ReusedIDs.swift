@@ -132,20 +132,16 @@ final class ReusedIDs: DatabasePart {
     /// Lists a replaced row if children that other databases have given to it now refer to its replacement.
     @_optimize(none)
     private func listRemoteChildren(of row: Row, id: SQLValue, _ touched: [Int64: TouchedRows]) throws(TablesError) {
-        for link in catalog.links where link.parent === row.table && link.parentFields == row.table.layout?.key {
-            guard let layout = link.child.layout else { continue }
-            let field = layout.fields[link.childFields[0]]
-            let keyList = layout.definition.keyNames.quotedList
-            let query = "SELECT \(keyList) FROM \(layout.quotedName) WHERE \([field.name].condition)"
-            for key in try connection.all(query, [id]) where touched[link.child.id]?[key]?.isNoted != true {
-                guard let child = try store.shownRow(key, of: link.child),
-                    let write = child.state.winner(.value, field.id) ?? child.state.insertion,
-                    write.rank == .write, write.version.author != clock.author
-                else { continue }
-                let explanation = "rows of \(link.child.name) that refer to it may mean a deleted row that had its id"
-                try conflictLog.recordConflict(row, explanation: explanation)
-                break
+        for link in catalog.links where link.parent === row.table && link.refersToKey {
+            let field = link.childLayout.fields[link.childFields[0]]
+            let children = try store.shownRows(of: link.child, link.childLayout, where: [field.name].condition, [id])
+            let hasRemoteChild = children.contains { child in
+                guard let write = child.state.winner(.value, field.id) ?? child.state.insertion else { return false }
+                return write.rank == .write && write.version.author != clock.author
+                    && touched[link.child.id]?[child.shownKey ?? []]?.isNoted != true
             }
+            let explanation = "rows of \(link.child.name) that refer to it may mean a deleted row that had its id"
+            if hasRemoteChild { try conflictLog.recordConflict(row, explanation: explanation) }
         }
     }
 
@@ -220,8 +216,8 @@ extension ReusedIDs {
                         && ($0.kind != .value || row[shown: $0.column] ?? .null != $0.value)
                 })
             {
-                let (key, origins) = try row.id.parts(count: layout.key.count)
-                references.append((key[position], origins.isEmpty ? 0 : origins[position]))
+                let part = try row.keyParts[position]
+                references.append((part.id, part.origin))
             }
             for (value, origin) in references {
                 guard let id = value.referencedID,

@@ -139,7 +139,7 @@ extension BookkeepingSetup {
             if let bytes = parked[row.id] {
                 values = try bytes.decoding(ConflictLog.decodeValues)
             } else if old.isAlive {
-                row.shownKey = try row.id.parts(count: table.key.count).key
+                row.shownKey = try row.firstKey
                 let current = try connection.row(row.shownKey ?? [], layout)
                 for case (let index, let id?) in ids.enumerated() { values[id] = .some(current?[index] ?? .null) }
                 values.merge(previous[row.id] ?? [:]) { _, before in before }

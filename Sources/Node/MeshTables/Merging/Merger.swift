@@ -11,9 +11,8 @@ final class Merger: DatabasePart {
     func isApplied(_ batch: Batch) throws(TablesError) -> Bool {
         guard batch.stamp <= transaction.progress[batch.author] else { return false }
         let version = batch.version.values
-        let logged = "SELECT 1 FROM mesh_log WHERE stamp = ? AND author = ?"
         if batch.isLegacy { return true }
-        for case let log? in [connection, file.overlay] where try log.hasRows(logged, version) { return true }
+        if try file.hasBookkeeping("SELECT 1 FROM mesh_log WHERE stamp = ? AND author = ?", version) { return true }
         return try connection.hasRows("SELECT 1 FROM mesh_authors WHERE forgotten >= ? AND author = ?", version)
     }
 
@@ -140,10 +139,9 @@ final class Merger: DatabasePart {
                 edited[row.reference] = before
             }
             if let source = change.predecessor { moves.append((row, source)) }
-            guard changes.isRepair else { return }
-            var theirs = RowState()
-            theirs.join(entries)
-            if theirs != row.state { try editor.write(row.state.entries, to: row) }
+            if changes.isRepair, RowState(joining: entries) != row.state {
+                try editor.write(row.state.entries, to: row)
+            }
         }
         try recordMoves(moves, context: context)
         // An insertion with the same tag continues the row, as it does for an orphan whose key gets a placeholder.
@@ -178,7 +176,7 @@ final class Merger: DatabasePart {
     ///
     /// A database drops such values if the deletion reaches it before that insertion.
     private func resendFirstValues(of row: Row, after entries: [Entry], context: SyncProgress) throws(TablesError) {
-        let insertions = row.state[Entry.wholeRow].filter { $0.kind == .insertion && $0.isLive }.map { $0.version }
+        let insertions = row.state.liveInsertions.map { $0.version }
         guard entries.contains(where: { $0.kind == .deletion || $0.rank < .write }),
             !insertions.allSatisfy(context.includes)
         else { return }
@@ -191,22 +189,22 @@ final class Merger: DatabasePart {
         let before = row.state
         try editor.join(entries, into: row)
         try conflictLog.listDeletionDuringMerge(of: row, before: before, joined: entries)
-        if row.state.has(.deletion, Entry.wholeRow), row.state != before {
+        if row.state.hasDeletion, row.state != before {
             try resendFirstValues(of: row, after: entries, context: context)
         }
         if row.remoteContext == nil || entries.first?.kind == .deletion { row.remoteContext = context }
-        if !row.state.isAlive, row.state.has(.deletion, Entry.wholeRow) {
-            row.isNewlyDeleted = row.isNewlyDeleted || before.isAlive || !before.has(.deletion, Entry.wholeRow)
+        if !row.state.isAlive, row.state.hasDeletion {
+            row.isNewlyDeleted = row.isNewlyDeleted || before.isAlive || !before.hasDeletion
         }
         store.markChanged(row)
         try restores.confirmInherited(entries, of: row)
-        if row.state.isAlive, row.state.has(.deletion, Entry.wholeRow),
+        if row.state.isAlive, row.state.hasDeletion,
             entries.contains(where: {
                 $0.kind != .deletion && $0.isLive && row.state.isDeleted($0) && !context.includes($0.version)
             })
         {
             // A restored file has written them in the name of its original, and others may have freed the deletion.
-            try editor.write(row.state[Entry.wholeRow].filter { $0.kind == .deletion }, to: row)
+            try editor.write(row.state.entries(.deletion), to: row)
         }
         guard entries.first?.rank == .preexisting else { return }
         // The sender, or the database that gave it a snapshot, may have freed the deletion.
@@ -263,10 +261,7 @@ extension Merger {
                     && entry.version.stamp.rawValue > first && entry.version.stamp.rawValue <= last
                     && !joined[entry.column].contains { $0.isLive && $0.kind == entry.kind && $0.value == entry.value }
             }
-            if isReplaced {
-                try conflictLog.recordLostRow(
-                    try store.values(of: row.state, row.table), row, state: row.state, isReplaced: true)
-            }
+            if isReplaced { try conflictLog.recordLoss(of: row, withOrigins: true, isReplaced: true) }
         }
     }
 }

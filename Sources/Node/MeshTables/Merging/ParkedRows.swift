@@ -55,11 +55,9 @@ final class ParkedRows: DatabasePart {
     }
 
     func liveParkedRows(of table: Table) throws(TablesError) -> [Row] {
-        var rows: [Row] = []
-        for id in try identities(in: table) {
-            rows.append(try store.row(id, of: table))
+        try identities(in: table).map { id throws(TablesError) in try store.row(id, of: table) }.filter {
+            $0.state.isAlive
         }
-        return rows.filter { $0.state.isAlive }
     }
 
     /// Returns what unshared tables refer to while a row is parked, which differs for rows that have had the same id.
@@ -93,21 +91,21 @@ final class ParkedRows: DatabasePart {
     func noteParkedChildren(of deleted: [Row], in table: Table) throws(TablesError) {
         for link in catalog.links where link.parent === table && !deleted.isEmpty {
             let parked = try identities(in: link.child)
-            guard !parked.isEmpty, let layout = link.child.layout, let parentKey = table.layout?.key else { continue }
+            guard !parked.isEmpty else { continue }
             // Other values of a deleted row may have changed since a child referred to them.
-            let positions = link.parentFields.compactMap { parentKey.firstIndex(of: $0) }
+            let positions = link.parentFields.compactMap { link.parentLayout.key.firstIndex(of: $0) }
             let isKey = positions.count == link.parentFields.count
             var parents: [[SQLValue]: [Row]] = [:]
             for row in deleted {
                 let key = try idIndex.key(of: row)
                 parents[isKey ? positions.map { key[$0].looseKey } : [], default: []].append(row)
             }
-            let view = store.view(of: link.child, layout)
+            let view = store.view(of: link.child, link.childLayout)
             for id in parked {
                 let child = try store.row(id, of: link.child)
                 guard child.state.isAlive else { continue }
                 let values = try view.target(of: child).values
-                let writes = child.writes(of: link.childFields.map { layout.fields[$0].id })
+                let writes = child.writes(of: link.childColumns)
                 let isMissed = parents[isKey ? link.childFields.map { values[$0].looseKey } : []]?.contains { parent in
                     parent.remoteContext.map { transaction.isAnyConcurrent(writes, of: child, with: $0) } ?? true
                 }
@@ -124,24 +122,14 @@ final class ParkedRows: DatabasePart {
     private static func orphanMark(of row: Row) -> String { "orphans \(row.table.id) \([row.id.value].digest)" }
 
     /// Returns a deletion for each parent that has gone while its child was parked, and so out of reach of the action.
-    @_optimize(none)
-    func missingParentsOfReturnedRows() throws(TablesError) -> [ParentChange] {
+    func missingParentsOfReturnedRows() -> [ParentChange] {
         defer { returnedRows = [] }
-        var changes: [ParentChange] = []
-        for row in returnedRows where row.shownKey != nil {
-            for link in catalog.links where link.child === row.table {
-                guard let layout = link.child.layout, let parent = link.parent.layout else { continue }
-                let values = store.view(of: link.child, layout).shownValues(of: row)
-                let reference = link.childFields.map { values[$0] }
-                var old = [SQLValue](repeating: .null, count: parent.fields.count)
-                for (index, value) in zip(link.parentFields, reference) { old[index] = value }
-                var change = ParentChange(parent.definition, old: old, new: nil, context: nil)
-                (change.isLocal, change.orphan) = (true, row.reference)
-                // Without an origin, the change has no effect if the parent exists.
-                if !reference.contains(.null) { changes.append(change) }
+        // Without an origin, a change has no effect if the parent exists.
+        return returnedRows.flatMap { row in
+            catalog.links.filter { $0.child === row.table }.compactMap { link in
+                link.shownReference(of: row).map { link.deletion(of: $0, concerning: row) }
             }
         }
-        return changes
     }
 }
 

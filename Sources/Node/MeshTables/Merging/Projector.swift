@@ -1,15 +1,5 @@
 import MeshCore
 
-/// A foreign key between two shared tables that can be written.
-struct TableLink {
-    let key: ForeignKey
-    let parent: Table
-    let child: Table
-    /// The indices of the fields in each table.
-    let parentFields: [Int]
-    let childFields: [Int]
-}
-
 /// Writes the changed rows to the application's tables.
 ///
 /// A table's content is a function of the stored rows and the schema, so it does not depend on the order of arrival.
@@ -56,11 +46,7 @@ final class Projector: DatabasePart {
                 }
                 store.markChanged(row)
             }
-            if let ids {
-                for row in try store.rows(ids, of: table) { try add(row) }
-            } else {
-                try store.forEachRow(of: table, add)
-            }
+            try store.forEachRow(of: table, among: ids, add)
             try delayedActions.forgetContextsOfDeletions(in: table)
             try idIndex.advanceSequencePastWaitingIDs(of: table, layout)
             hasCaughtUp = true
@@ -87,20 +73,19 @@ final class Projector: DatabasePart {
         }
         try triggerRunner.startApplying()
         var changes: [ParentChange] = []
+        func runLocalActions(of writer: TableWriter) throws(TablesError) {
+            changes += try keyActions.runActionsOnLocalTables(exchange(&writer.parentChanges, with: []))
+        }
         for writer in writers {
             try writer.deleteRows()
-            changes += try keyActions.runActionsOnLocalTables(writer.takeParentChanges())
+            try runLocalActions(of: writer)
         }
         for writer in writers {
-            try writer.placeRows(after: writers) { () throws(TablesError) in
-                changes += try keyActions.runActionsOnLocalTables(writer.takeParentChanges())
-            }
-            changes += try keyActions.runActionsOnLocalTables(writer.takeParentChanges())
+            try writer.placeRows(after: writers, afterUpdates: runLocalActions)
+            try runLocalActions(of: writer)
         }
         if writers.contains(where: { !$0.refused.isEmpty }) {
-            for writer in try resolveConflicts(writers) {
-                changes += try keyActions.runActionsOnLocalTables(writer.takeParentChanges())
-            }
+            for writer in try resolveConflicts(writers) { try runLocalActions(of: writer) }
         }
         try orphanTracker.noteLateChildren(among: rows)
         let changed = store.takeChangedRows { _ in true }
@@ -151,8 +136,7 @@ extension Projector {
         var pending = writers.map { ($0, $0.trial.losers.map { $0.target }) }
         while let (parent, targets) = pending.popLast() {
             for link in catalog.links where link.parent === parent.table && !targets.isEmpty {
-                guard let layout = link.child.writableLayout else { continue }
-                let definition = parent.layout.definition
+                let (layout, definition) = (link.childLayout, parent.layout.definition)
                 let held = definition.condition(on: link.key.parentColumns, comparedAs: link.parentFields)
                 var references: [[SQLValue]] = []
                 for target in targets {

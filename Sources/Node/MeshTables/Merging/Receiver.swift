@@ -19,7 +19,7 @@ final class Receiver: DatabasePart {
     private func applyAtOnce(_ batches: [Batch], among all: [Batch], refusesLongJoins: Bool = false) throws(TablesError)
     {
         var peer = SyncProgress()
-        for batch in batches { peer[batch.author] = max(peer[batch.author], batch.stamp) }
+        for batch in batches { peer.include(batch.version) }
         if transaction.progress.covers(peer) {
             let hasNew = try transactions.withCurrentState(peer: peer) { () throws(TablesError) in
                 for batch in batches where try !merger.isApplied(batch) { return true }
@@ -165,8 +165,7 @@ extension Receiver {
             var (reduced, rows) = (snapshot, [Changes.Change]())
             try snapshot.changes.forEachRow { change throws(TablesError) in
                 guard let mapping = mappings[change.table] else { return }
-                var theirs = RowState()
-                theirs.join(mapping.local(change.entries))
+                let theirs = RowState(joining: mapping.local(change.entries))
                 if try store.row(change.id, of: mapping.table).state != theirs || !theirs.isAlive {
                     rows.append(change)
                 }

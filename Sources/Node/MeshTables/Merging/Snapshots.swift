@@ -35,18 +35,17 @@ final class Snapshots: DatabasePart {
             guard !fields.isEmpty else { continue }
             try store.forEachRow(of: child) { row throws(TablesError) in
                 guard row.state.isAlive else { return }
-                let parts = try row.id.parts(count: child.key.count)
                 for field in fields {
                     var references = row.state[field.id].filter { $0.kind == .value }.map { ($0.value, $0.tag) }
-                    if let position = child.key.firstIndex(of: field.id), !parts.origins.isEmpty {
-                        references = [(parts.key[position], parts.origins[position])]
+                    if child.key.contains(field.id), let key = try row.write(of: field.id) {
+                        references = [(key.value, key.tag)]
                     }
                     for (value, origin) in references {
                         guard let new = try idIndex.number(of: origin), let id = value.referencedID,
                             let table = field.idSource.flatMap(catalog.table), origins.insert(origin).inserted
                         else { continue }
                         let parent = Row(table, EncodedKey([id], origins: [origin]))
-                        guard try !store.row(parent.id, of: table).state.has(.number, Entry.wholeRow) else { continue }
+                        guard try !store.row(parent.id, of: table).state.isRenumbered else { continue }
                         parent.state.join([Entry(kind: .number, version: version, value: new)])
                         parents.append(parent)
                     }

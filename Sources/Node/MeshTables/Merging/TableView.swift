@@ -16,18 +16,10 @@ struct TableView {
     let table: Table
     let layout: TableLayout
 
-    /// Returns the values that the table last held for a row that is in it.
-    func shownValues(of row: Row) -> [SQLValue] {
-        guard row.shownKey != nil else { return [SQLValue](repeating: .null, count: layout.fields.count) }
-        var values = layout.fields.map { row[shown: $0.id] ?? .null }
-        for (index, value) in zip(layout.key, row.shownKey ?? []) { values[index] = value }
-        return values
-    }
-
     /// - Parameter isSuccessor: Whether the row has just taken over the place of one with another key.
     func target(of row: Row, isSuccessor: Bool = false) throws(TablesError) -> Target {
         let isShown = row.shownKey != nil
-        let shown = shownValues(of: row)
+        let shown = row.shownValues(layout)
         var target = Target(row: row, values: shown)
         for (index, value) in zip(layout.key, try store.idIndex.key(of: row)) {
             let isConverted =

@@ -22,7 +22,8 @@ final class TableWriter: DatabasePart {
     /// The rows that took over the place of another row, and so have a new key without being renumbered.
     private var successors: Set<EncodedKey> = []
     private let isParent: Bool
-    private var parentChanges: [ParentChange] = []
+    /// The changes of rows that foreign keys may refer to, until their actions run.
+    var parentChanges: [ParentChange] = []
 
     init(_ parts: DatabaseParts, _ table: Table, _ layout: TableLayout) {
         self.view = parts.store.view(of: table, layout)
@@ -111,7 +112,9 @@ final class TableWriter: DatabasePart {
     /// - Parameters:
     ///   - writers: The writers of all tables, of which those of the parents have run.
     ///   - afterUpdates: Runs before the insertions, whose triggers may need the keys that children give up.
-    func placeRows(after writers: [TableWriter], afterUpdates: () throws(TablesError) -> Void) throws(TablesError) {
+    func placeRows(after writers: [TableWriter], afterUpdates: (TableWriter) throws(TablesError) -> Void)
+        throws(TablesError)
+    {
         let links = catalog.links.filter { $0.child === table }
         // Triggers should not see a row come and go whose parent turns out to be parked.
         var refusedParents = links.map { link in
@@ -135,7 +138,7 @@ final class TableWriter: DatabasePart {
         let new = parked.isEmpty ? absent : absent.filter { parked[$0.id] == nil }
         // Updates come first, because they may free unique values.
         for row in alive where row.shownKey != nil { try attempt(row) }
-        try afterUpdates()
+        try afterUpdates(self)
         for row in returning + new { try attempt(row) }
     }
 
@@ -158,7 +161,7 @@ final class TableWriter: DatabasePart {
 
     /// Lists a row as it was in the table, if a remote change has replaced a value that capture had missed.
     private func listMissedChange(of row: Row, _ actual: [SQLValue], in replaced: [Int]) throws(TablesError) {
-        let shown = view.shownValues(of: row)
+        let shown = row.shownValues(layout)
         guard replaced.contains(where: { actual[$0] != shown[$0] }) else { return }
         var values = [SQLValue?](repeating: .none, count: table.columns.count)
         for (field, value) in zip(layout.fields, actual) { values[field.id] = .some(value) }
@@ -178,7 +181,7 @@ final class TableWriter: DatabasePart {
                 } else {
                     try run(insertion, target.values)
                 }
-                try recordArrival(of: row, target.values, isRenumbered: row.state.has(.number, Entry.wholeRow))
+                try recordArrival(of: row, target.values, isRenumbered: row.state.isRenumbered)
             } else if let key = row.shownKey, !target.changed.isEmpty {
                 // An index that triggers keep by id must follow a renumbering, even if they ignore updates of the id.
                 let isRenumbered =
@@ -195,8 +198,7 @@ final class TableWriter: DatabasePart {
                     row.shownKey = nil
                     if table.isAppendOnly { return try place(try self.target(of: row)) }
                     try conflictLog.recordLoss(of: row)
-                    try editor.write(row.state.deletion(), to: row)
-                    try store.save(row)
+                    try editor.save(row, with: row.state.deletion())
                     return nil
                 }
                 try listMissedChange(of: row, actual, in: changed.filter { actual[$0] != target.values[$0] })
@@ -246,7 +248,7 @@ final class TableWriter: DatabasePart {
 
     func park(_ target: Target, _ reason: String) throws(TablesError) {
         let row = target.row
-        if let key = row.shownKey, let actual = try connection.row(key, layout), actual != view.shownValues(of: row) {
+        if let key = row.shownKey, let actual = try connection.row(key, layout), actual != row.shownValues(layout) {
             // A change that capture missed may be all that excludes the row, so it is tried again without it.
             for (field, value) in zip(layout.fields, actual) { row[shown: field.id] = .some(value) }
             try conflictLog.recordLostRow(row.shown, row, isReplaced: true)
@@ -254,7 +256,7 @@ final class TableWriter: DatabasePart {
         }
         if let key = row.shownKey {
             try triggerRunner.keepingChildren(of: table) { () throws(TablesError) in try run(deletion, key) }
-            recordParking(of: row, view.shownValues(of: row), isReturn: false)
+            recordParking(of: row, row.shownValues(layout), isReturn: false)
             // A row that was in the table keeps its id, which shows on its return that it may have children.
             (row.shownKey, row.shown) = (nil, [])
             row[shown: table.key[0]] = .some(key[0])
@@ -278,11 +280,10 @@ final class TableWriter: DatabasePart {
 
     private func recordParentChange(of row: Row, to values: [SQLValue]?) throws(TablesError) {
         guard isParent else { return }
-        let old = view.shownValues(of: row)
-        var change = ParentChange(layout.definition, old: old, new: values, context: row.remoteContext)
-        change.row = row
+        let old = row.shownValues(layout)
+        var change = ParentChange(table: layout.definition, old: old, new: values, context: row.remoteContext, row: row)
         change.isRenumbering = values.map { layout.key(of: $0) != row.shownKey } == true && !successors.contains(row.id)
-        if layout.hasAutomaticIDs, values == nil { change.origin = try row.id.parts(count: 1).origins.first ?? 0 }
+        if layout.hasAutomaticIDs, values == nil { change.origin = try row.origin ?? 0 }
         if values == nil { change.heir = try orphanTracker.keyOfHeir(of: row) }
         parentChanges.append(change)
         // Shared children follow a new id that arrives together with the deletion.
@@ -301,36 +302,28 @@ final class TableWriter: DatabasePart {
         guard isParent, layout.hasAutomaticIDs else { return }
         var absent = values
         absent[layout.key[0]] = ParkedRows.placeholder(forParked: row)
-        var change = ParentChange(
-            layout.definition, old: isReturn ? absent : values, new: isReturn ? values : absent, context: nil)
-        (change.isRenumbering, change.isParking, change.row) = (true, true, row)
-        parentChanges.append(change)
+        let (old, new) = isReturn ? (absent, values) : (values, absent)
+        parentChanges.append(
+            ParentChange(table: layout.definition, old: old, new: new, isRenumbering: true, isParking: true, row: row))
     }
 
     private func recordMerge(ofParked row: Row) throws(TablesError) {
         guard isParent, let heir = try orphanTracker.keyOfHeir(of: row) else { return }
         let key = layout.hasAutomaticIDs ? [ParkedRows.placeholder(forParked: row)] : try idIndex.key(of: row)
-        var old = [SQLValue](repeating: .null, count: layout.fields.count)
-        for (index, value) in zip(layout.key, key) { old[index] = value }
-        var change = ParentChange(layout.definition, old: old, new: nil, context: nil)
-        (change.heir, change.isParking, change.row) = (heir, true, row)
-        parentChanges.append(change)
+        let old = layout.row(with: key, at: layout.key)
+        parentChanges.append(ParentChange(table: layout.definition, old: old, isParking: true, heir: heir, row: row))
     }
 
     private func recordArrival(of row: Row, _ values: [SQLValue], isRenumbered: Bool) throws(TablesError) {
         guard isParent, layout.hasAutomaticIDs else { return }
         try idIndex.noteTakenID(values[layout.key[0]], of: table)
         guard isRenumbered || row.remoteContext?.covers(transaction.earlierProgress) == false else { return }
-        var change = ParentChange(layout.definition, old: values, new: nil, context: row.remoteContext)
-        (change.isArrival, change.isLocal) = (true, isRenumbered)
-        change.origin = try row.id.parts(count: 1).origins.first ?? 0
-        parentChanges.append(change)
+        parentChanges.append(
+            ParentChange(
+                table: layout.definition, old: values, context: row.remoteContext, isLocal: isRenumbered,
+                origin: try row.origin ?? 0, isArrival: true))
     }
 
-    func takeParentChanges() -> [ParentChange] {
-        defer { parentChanges = [] }
-        return parentChanges
-    }
 }
 
 extension Row {

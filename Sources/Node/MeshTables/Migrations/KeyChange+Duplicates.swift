@@ -64,8 +64,7 @@ extension KeyChange {
         let row = try store.row(EncodedKey(source), of: former)
         guard row.state.isAlive, row[shown: link] == .some(copy.id.value) else { return }
         (row.shownKey, row[shown: link]) = (nil, .none)
-        try editor.write(row.state.deletion(), to: row)
-        try store.save(row)
+        try editor.save(row, with: row.state.deletion())
     }
 }
 

@@ -118,8 +118,7 @@ struct KeyChange: PartsUser {
         guard let id = sources[field], var entry = row.state.insertion else { return nil }
         let local: SQLValue
         if let position = former.key.firstIndex(of: id) {
-            let (key, origins) = try row.id.parts(count: former.key.count)
-            (entry.value, entry.tag) = (key[position], origins.isEmpty ? 0 : origins[position])
+            entry = try row.write(of: id) ?? entry
             local = try idIndex.key(of: row)[position]
         } else {
             guard let value = try store.value(of: id, rule: former.columns[id].rule, in: row.state) else {
@@ -134,21 +133,18 @@ struct KeyChange: PartsUser {
     /// Returns the identity that the copy of a row should have, or `nil` if only a migration can give it one.
     @_optimize(none)
     private func identity(of row: Row, copy: Row?, changed: [Int]) throws(TablesError) -> EncodedKey? {
-        guard layout.key.contains(where: changed.contains) else { return copy?.id }
-        guard !layout.hasAutomaticIDs else { return copy?.id }
-        let old = try copy?.id.parts(count: layout.key.count)
-        var (key, origins): ([SQLValue], [UInt64]) = ([], [])
+        guard layout.key.contains(where: changed.contains), !layout.hasAutomaticIDs else { return copy?.id }
+        var key: [SharedID] = []
         for (position, field) in layout.key.enumerated() {
             if changed.contains(field), let entry = try value(of: row, at: field)?.shared {
                 guard entry.value != .null, layout.fields[field].affinity.preserves(entry.value) else { return nil }
-                (key, origins) = (key + [entry.value], origins + [entry.tag])
+                key.append(SharedID(id: entry.value, origin: entry.tag))
             } else {
-                guard let old else { return nil }
-                key.append(old.key[position])
-                origins.append(old.origins.isEmpty ? 0 : old.origins[position])
+                guard let copy else { return nil }
+                key.append(try copy.keyParts[position])
             }
         }
-        return EncodedKey(key, origins: origins)
+        return EncodedKey(parts: key)
     }
 
     /// Deletes a copy, and lists it if it was written under the new key.
@@ -157,8 +153,7 @@ struct KeyChange: PartsUser {
         if copy.state.entries.contains(where: { $0.isLive && $0.rank == .write && $0.column != Entry.wholeRow }) {
             try conflictLog.recordLoss(of: copy)
         }
-        try editor.write(copy.state.deletion(marked: Entry.forwarded), to: copy)
-        store.markChanged(copy)
+        try editor.change(copy, by: copy.state.deletion(marked: Entry.forwarded))
     }
 
     /// Writes the changed fields of a former row to its copy.
@@ -167,7 +162,7 @@ struct KeyChange: PartsUser {
         let isInsertion = row.shownKey == nil || moved != nil
         var entries: [Entry] = []
         // A deletion beats a copy, unless it was forwarded itself and the former row has returned since.
-        let deletions = copy.state[Entry.wholeRow].filter { $0.kind == .deletion }
+        let deletions = copy.state.entries(.deletion)
         let isReturn =
             deletions.isEmpty
             ? try tombstones.wasDeletedBefore(copy) : deletions.allSatisfy { $0.value == Entry.forwarded }
@@ -197,10 +192,7 @@ struct KeyChange: PartsUser {
             } else {
                 continue
             }
-            let others = copy.state[id].filter {
-                $0.kind == .value && $0.isLive && $0.version.author != clock.author
-            }
-            entries += others.map { $0.overwritten } + [entry]
+            entries += copy.state.overwriting(id, by: clock.author) + [entry]
         }
         if !entries.isEmpty {
             try editor.write(entries, to: copy, predecessor: moved?.id)

@@ -122,10 +122,10 @@ struct LateRename: PartsUser {
         var origins: [UInt64: UInt64] = [:]
         for case (let former, let copy?) in zip(formers, copies) where copy.id != former.id {
             try replace(copy, by: former)
-            guard table.layout?.hasAutomaticIDs == true, let origin = try copy.id.parts(count: 1).origins.first else {
+            guard table.layout?.hasAutomaticIDs == true, let origin = try copy.origin else {
                 continue
             }
-            origins[origin] = try former.id.parts(count: 1).origins.first ?? 0
+            origins[origin] = try former.origin ?? 0
         }
         let cells = table.columns.indices.filter { !table.key.contains($0) }
         var deletedCount = 0
@@ -167,8 +167,7 @@ struct LateRename: PartsUser {
             entries[index].rank = .write
             entries[index].version.stamp = HybridLogicalClock.Stamp(entries[index].version.stamp.rawValue + 1)
         }
-        try editor.write(entries, to: row)
-        try store.save(row)
+        try editor.save(row, with: entries)
     }
 
     /// Returns the row with a key, if it has been there since the table was shared under its new name.
@@ -210,9 +209,7 @@ struct LateRename: PartsUser {
                     (entry.value, entry.tag) = (value.referring(to: try parent.id.parts(count: 1).key[0]), origin)
                     entries.append(entry)
                 }
-                if entries.isEmpty { continue }
-                try editor.write(entries, to: row)
-                try store.save(row)
+                if !entries.isEmpty { try editor.save(row, with: entries) }
             }
             if !fields.isEmpty { child.isBehind = true }
         }

@@ -89,7 +89,7 @@ final class BackupReverter: DatabasePart {
                 var moves: [(row: Row, number: SQLValue)] = []
                 try store.forEachRow(of: table) { row throws(TablesError) in
                     guard row.state.isAlive,
-                        let number = try row.id.parts(count: 1).origins.first.flatMap({ numbers[$0] }),
+                        let number = try row.origin.flatMap({ numbers[$0] }),
                         try idIndex.key(of: row) != [number]
                     else { return }
                     moves.append((row, number))
@@ -134,9 +134,8 @@ final class BackupReverter: DatabasePart {
             var count = 0
             for table in catalog.tables where targets.contains(where: { $0.id == table.id }) {
                 for row in try parking.liveParkedRows(of: table) where !kept.contains(row.id) {
-                    try conflictLog.recordLostRow(try store.values(of: row.state, table), row, state: row.state)
-                    try editor.write(row.state.deletion(), to: row)
-                    store.markChanged(row)
+                    try conflictLog.recordLoss(of: row, withOrigins: true)
+                    try editor.change(row, by: row.state.deletion())
                     count += 1
                 }
             }

@@ -200,10 +200,9 @@ final class InheritedChanges: DatabasePart {
         if ours != theirs {
             try conflictLog.recordConflict(row, explanation: Self.explanation, lost: ConflictLog.encodeLostRow(ours))
         }
-        try editor.write(copy.state.deletion(marked: Entry.duplicate), to: copy)
-        store.markChanged(copy)
-        if layout.hasAutomaticIDs, let origin = try copy.id.parts(count: 1).origins.first {
-            replacedOrigins[origin] = try row.id.parts(count: 1).origins.first ?? 0
+        try editor.change(copy, by: copy.state.deletion(marked: Entry.duplicate))
+        if layout.hasAutomaticIDs, let origin = try copy.origin {
+            replacedOrigins[origin] = try row.origin ?? 0
         }
         return true
     }
@@ -212,11 +211,7 @@ final class InheritedChanges: DatabasePart {
     private func rewrite(_ entry: Entry, in row: Row) throws(TablesError) {
         var entry = entry
         (entry.version, entry.rank, entry.intent) = (clock.version(), .write, .update)
-        let seen = row.state[entry.column].filter {
-            $0.kind == .value && $0.isLive && $0.version.author != clock.author
-        }
-        try editor.write(seen.map { $0.overwritten } + [entry], to: row)
-        store.markChanged(row)
+        try editor.change(row, by: row.state.overwriting(entry.column, by: clock.author) + [entry])
     }
 
     /// Lists the inherited changes that their original should have confirmed by now.

@@ -19,7 +19,7 @@ struct InheritedRow {
     var listingDay: Int64 = 0
 
     static func name(of row: Row) throws(TablesError) -> String {
-        "\(prefix)\(row.table.id) \(try row.id.parts(count: row.table.key.count).key.digest)"
+        "\(prefix)\(row.table.id) \(try row.firstKey.digest)"
     }
 
     /// Removes the entries whose values the original has written too.

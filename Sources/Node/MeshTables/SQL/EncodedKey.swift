@@ -1,5 +1,13 @@
 import MeshCore
 
+/// A part of a key, or a reference to it, as all replicas know it.
+struct SharedID {
+    var id: SQLValue
+    var origin: UInt64 = 0
+    /// Whether the row is new in this batch.
+    var isNew: Bool = false
+}
+
 /// A primary key encoded as one value.
 ///
 /// In the identity of a row, each part of the key also has an *origin*: a random number that tells apart equal ids that
@@ -19,6 +27,8 @@ struct EncodedKey: Hashable, Comparable, WireCodable {
         if hasOrigins { for origin in origins { writer.number(origin) } }
         self.value = .blob(Bytes(writer.take()))
     }
+
+    init(parts: [SharedID]) { self.init(parts.map { $0.id }, origins: parts.map { $0.origin }) }
 
     /// Wraps an encoded key.
     init(_ value: SQLValue) { self.value = value }

@@ -202,7 +202,8 @@ final class Catalog: DatabasePart {
             let childFields = key.childColumns.compactMap(childLayout.definition.index)
             guard parentFields.count + childFields.count == 2 * key.childColumns.count else { return nil }
             return TableLink(
-                key: key, parent: parent, child: child, parentFields: parentFields, childFields: childFields)
+                key: key, parent: parent, child: child, parentLayout: parentLayout, childLayout: childLayout,
+                parentFields: parentFields, childFields: childFields)
         }
     }
 

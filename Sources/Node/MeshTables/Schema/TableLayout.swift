@@ -74,6 +74,11 @@ final class TableLayout {
     /// Whether SQLite may choose the ids of new rows in this database.
     var choosesIDs: Bool { hasAutomaticIDs && definition.hasRowidKey }
 
+    /// The SQL for an automatic id as an integer, whatever type a rebuild has given to the key.
+    var integerID: String { choosesIDs ? keyList : "CAST(\(keyList) AS INTEGER)" }
+
+    var keyList: String { definition.keyNames.quotedList }
+
     /// Whether SQLite keeps the highest id that it has chosen in `sqlite_sequence`.
     var usesSequence: Bool = false
 
@@ -82,6 +87,9 @@ final class TableLayout {
 
     /// Whether inserting a row involves neither triggers of the application nor automatic ids.
     var isSelfContained: Bool { !hasTriggers && !hasAutomaticIDs && fields.allSatisfy { $0.idSource == nil } }
+
+    /// Whether the key is an automatic id, or refers to one.
+    var hasIDsInKey: Bool { key.contains { fields[$0].idSource != nil } }
 
     /// The counter fields.
     var counters: [Field] { fields.filter { $0.rule == .counter } }
@@ -95,10 +103,17 @@ final class TableLayout {
 
     /// The query for some columns of all rows in key order, in which each database appends to its indices.
     func select(_ names: [String]) -> String {
-        "SELECT \(definition.selection(names)) FROM \(quotedName) ORDER BY \(definition.keyNames.quotedList)"
+        "SELECT \(definition.selection(names)) FROM \(quotedName) ORDER BY \(keyList)"
     }
 
     func key(of values: [SQLValue]) -> [SQLValue] { key.map { values[$0] } }
+
+    /// Returns a row that has these values in some fields, and NULL in the others.
+    func row(with values: [SQLValue], at indices: [Int]) -> [SQLValue] {
+        var row = [SQLValue](repeating: .null, count: fields.count)
+        for (index, value) in zip(indices, values) { row[index] = value }
+        return row
+    }
 }
 
 extension Connection {

@@ -212,18 +212,14 @@ final class LongMerge: DatabasePart {
     {
         let target = try view.target(of: row)
         let reference = link.childFields.map { target.values[$0] }
-        guard let parent = link.parent.layout, !reference.contains(.null),
-            link.childFields.contains(where: target.changed.contains),
+        guard !reference.contains(.null), link.childFields.contains(where: target.changed.contains),
             isArriving ? true : try delayedActions.showsReference(row, through: [link], view)
         else { return false }
-        if link.parentFields == parent.key {
-            let meant = try store.row(
-                try orphanTracker.identity(ofParentOf: row, reference, link, view.layout), of: link.parent)
-            if !meant.state.isAlive, !isArriving || meant.state.has(.deletion, Entry.wholeRow) { return true }
+        if link.refersToKey {
+            let meant = try orphanTracker.parent(of: row, reference, link)
+            if !meant.state.isAlive, !isArriving || meant.state.hasDeletion { return true }
         }
-        let query =
-            "SELECT 1 FROM \(parent.quotedName) WHERE \(link.parentFields.map { parent.fields[$0].name }.condition)"
-        return isArriving ? false : try !connection.hasRows(query, reference)
+        return isArriving ? false : try !link.hasParent(reference, in: connection)
     }
 }
 

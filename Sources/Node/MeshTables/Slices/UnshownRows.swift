@@ -32,11 +32,8 @@ final class UnshownRows: DatabasePart {
         for table in catalog.tables where table.isBehind {
             guard let layout = table.writableLayout else { continue }
             let view = store.view(of: table, layout)
-            func add(_ row: Row) throws(TablesError) { if try !view.isCurrent(row) { store.markChanged(row) } }
-            if let ids = table.rowsBehind {
-                for row in try store.rows(ids, of: table) { try add(row) }
-            } else {
-                try store.forEachRow(of: table, add)
+            try store.forEachRow(of: table, among: table.rowsBehind) { row throws(TablesError) in
+                if try !view.isCurrent(row) { store.markChanged(row) }
             }
         }
         if transaction.isRehearsal {

@@ -62,6 +62,28 @@ final class Row {
 
     var reference: Reference { Reference(table: table.id, id: id) }
 
+    /// The origin of a key of one column; `nil` unless SQLite chose that id.
+    var origin: UInt64? { get throws(TablesError) { try id.parts(count: 1).origins.first } }
+
+    /// The key that the row had when it was inserted.
+    var firstKey: [SQLValue] { get throws(TablesError) { try id.parts(count: table.key.count).key } }
+
+    /// The parts of that key with their origins.
+    var keyParts: [SharedID] {
+        get throws(TablesError) {
+            let (key, origins) = try id.parts(count: table.key.count)
+            return key.indices.map { SharedID(id: key[$0], origin: origins.isEmpty ? 0 : origins[$0]) }
+        }
+    }
+
+    /// Returns the entry that has given a column its value; for a part of the key, an insertion with that part.
+    func write(of column: Int) throws(TablesError) -> Entry? {
+        guard let position = table.key.firstIndex(of: column) else { return state.winner(.value, column) }
+        guard var insertion = state.insertion, case let part = try keyParts[position] else { return nil }
+        (insertion.value, insertion.tag) = (part.id, part.origin)
+        return insertion
+    }
+
     subscript(shown column: Int) -> SQLValue? {
         get { column < shown.count ? shown[column] : .none }
         set {
@@ -70,9 +92,18 @@ final class Row {
         }
     }
 
+    /// Returns the values that the table last held, which are all NULL unless the row is in it.
+    func shownValues(_ layout: TableLayout) -> [SQLValue] {
+        var values = layout.row(with: shownKey ?? [], at: layout.key)
+        for index in layout.cells where shownKey != nil {
+            values[index] = self[shown: layout.fields[index].id] ?? .null
+        }
+        return values
+    }
+
     /// Returns the entries that have given some columns their values, which for the key are the insertions.
     func writes(of columns: [Int]) -> [Entry] {
-        let insertions = state[Entry.wholeRow].filter { $0.kind == .insertion && $0.isLive }
+        let insertions = state.liveInsertions
         return columns.flatMap { column -> [Entry] in
             if table.key.contains(column) { return insertions }
             guard let winner = state.winner(.value, column) else { return [] }

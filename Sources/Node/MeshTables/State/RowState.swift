@@ -15,10 +15,31 @@ struct RowState: Equatable {
     /// Wraps entries that are already in slot order.
     init(stored entries: [Entry]) { self.entries = entries }
 
+    /// Creates a state from entries in any order.
+    init(joining entries: [Entry]) { join(entries) }
+
     /// The winning insertion; `nil` if the row is deleted.
     var insertion: Entry? { winner(.insertion, Entry.wholeRow) }
 
     var isAlive: Bool { entries.contains { $0.kind == .insertion && $0.isLive } }
+
+    var liveInsertions: [Entry] { entries(.insertion).filter { $0.isLive } }
+
+    /// Whether the row was deleted, although it may have been inserted again.
+    var hasDeletion: Bool { has(.deletion, Entry.wholeRow) }
+
+    var isRenumbered: Bool { has(.number, Entry.wholeRow) }
+
+    /// The entry that has given the row its latest id.
+    var renumbering: Entry? { winner(.number, Entry.wholeRow) }
+
+    /// Returns the entries of a kind that concerns the whole row.
+    func entries(_ kind: Entry.Kind) -> [Entry] { self[Entry.wholeRow].filter { $0.kind == kind } }
+
+    /// Returns the entries with which an author marks the others' values of a cell as seen.
+    func overwriting(_ column: Int, by author: NodeID) -> [Entry] {
+        self[column].filter { $0.kind == .value && $0.isLive && $0.version.author != author }.map { $0.overwritten }
+    }
 
     /// The entries of all columns.
     var cellEntries: [Entry] { entries.filter { $0.column != Entry.wholeRow } }
@@ -90,7 +111,7 @@ struct RowState: Equatable {
     func deletion(marked mark: SQLValue = .null, where isSeen: (Entry) -> Bool = { _ in true }) -> [Entry] {
         var seen = SyncProgress()
         for entry in entries where entry.version.author != .implicitWriter && isSeen(entry) {
-            seen[entry.version.author] = max(seen[entry.version.author], entry.version.stamp)
+            seen.include(entry.version)
         }
         let isPreexisting = entries.contains {
             $0.kind == .insertion && ($0.rank < .write || $0.version.author == .legacyWriter)
@@ -123,7 +144,7 @@ struct RowState: Equatable {
     }
 
     private mutating func removeDeletedEntries() {
-        if has(.deletion, Entry.wholeRow) {
+        if hasDeletion {
             // Any deletion wins against a row from before the sharing, which may come from an old copy.
             // The id stays, because orphans show it.
             entries = entries.filter {
@@ -134,7 +155,7 @@ struct RowState: Equatable {
         if !isAlive {
             entries.removeAll { $0.belongsToInsertion || $0.rank < .write || $0.version.author == .implicitWriter }
         } else if entries.contains(where: { $0.belongsToInsertion }) {
-            let tags = self[Entry.wholeRow].filter { $0.kind == .insertion && $0.isLive }.map { $0.tag }
+            let tags = liveInsertions.map { $0.tag }
             entries.removeAll { $0.belongsToInsertion && !tags.contains($0.tag) }
         }
     }

@@ -46,7 +46,7 @@ final class Compactor: DatabasePart {
             guard progress.includes(version) else { return }
             hasMore = hasMore || size > 0 && size + row.integer(2) > file.pace.partSize
             size += row.integer(2)
-            if !hasMore { part[version.author] = max(part[version.author], version.stamp) }
+            if !hasMore { part.include(version) }
         }
         return hasMore ? part : nil
     }

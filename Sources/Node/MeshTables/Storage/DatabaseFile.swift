@@ -136,6 +136,11 @@ extension DatabaseFile {
     /// The journal's connection, if it holds anything.
     var overlay: Connection? { journal?.isEmpty == false ? journal?.connection : nil }
 
+    /// Whether a query returns any rows from the file or from the journal.
+    func hasBookkeeping(_ query: String, _ values: [SQLValue]) throws(TablesError) -> Bool {
+        try connection.hasRows(query, values) ? true : overlay?.hasRows(query, values) == true
+    }
+
     /// The connection to which bookkeeping is written.
     var bookkeeping: Connection { transaction.isDeferred ? journal?.connection ?? connection : connection }
 

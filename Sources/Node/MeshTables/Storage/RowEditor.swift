@@ -7,8 +7,19 @@ final class RowEditor: DatabasePart {
     /// Deletes a row that the application has not deleted, and lists its values.
     func deleteAndList(_ row: Row) throws(TablesError) {
         try conflictLog.recordLoss(of: row)
-        try write(row.state.deletion(), to: row)
+        try change(row, by: row.state.deletion())
+    }
+
+    /// Writes entries that the application's table does not show yet.
+    func change(_ row: Row, by entries: [Entry]) throws(TablesError) {
+        try write(entries, to: row)
         store.markChanged(row)
+    }
+
+    /// Writes entries that do not change the application's table, and saves the row.
+    func save(_ row: Row, with entries: [Entry]) throws(TablesError) {
+        try write(entries, to: row)
+        try store.save(row)
     }
 
     /// Joins entries into a row and adds them to the next batch; the caller saves the row.

@@ -43,11 +43,12 @@ final class RowStore: DatabasePart {
     private static let selectByKey: String =
         "\(selectByID) UNION ALL SELECT k, alias, state FROM mesh_rows WHERE t = ?1 AND alias = ?2"
 
-    private func rows(
-        _ query: String, _ key: EncodedKey, of table: Table, in connection: Connection
-    ) throws(TablesError) -> [Row] {
+    /// Returns the rows of a query whose parameters are the table's ID and some values.
+    private func rows(_ query: String, _ values: SQLValue..., of table: Table, in source: Connection)
+        throws(TablesError) -> [Row]
+    {
         var rows: [Row] = []
-        try connection.rows(query, [table.sqlID, key.value]) { found throws(TablesError) in
+        try source.rows(query, [table.sqlID] + values) { found throws(TablesError) in
             rows.append(try load(found, of: table))
         }
         return rows
@@ -85,28 +86,24 @@ final class RowStore: DatabasePart {
     private func newerRow(_ id: EncodedKey, of table: Table) throws(TablesError) -> Row? {
         if let row = changedRow(id, of: table) { return row }
         guard let overlay = file.overlay else { return nil }
-        return try rows(Self.selectByID, id, of: table, in: overlay).first
+        return try rows(Self.selectByID, id.value, of: table, in: overlay).first
     }
 
     func hasStoredRows(_ table: Table) throws(TablesError) -> Bool {
-        for case let source? in [connection, file.overlay]
-        where try source.hasRows("SELECT 1 FROM mesh_rows WHERE t = ? LIMIT 1", [table.sqlID]) {
-            return true
-        }
-        return false
+        try file.hasBookkeeping("SELECT 1 FROM mesh_rows WHERE t = ? LIMIT 1", [table.sqlID])
     }
 
     /// Returns the row with an identity, which is empty if it is unknown.
     func row(_ id: EncodedKey, of table: Table) throws(TablesError) -> Row {
         if let row = try newerRow(id, of: table) { return row }
-        return try rows(Self.selectByID, id, of: table, in: connection).first ?? Row(table, id)
+        return try rows(Self.selectByID, id.value, of: table, in: connection).first ?? Row(table, id)
     }
 
     /// Returns the row that the table last held under a key, and any other row whose identity is that key.
     func storedRows(at key: [SQLValue], of table: Table) throws(TablesError) -> (shown: Row?, other: Row?) {
         let id = EncodedKey(key)
-        var candidates = try rows(Self.selectByKey, id, of: table, in: connection)
-        if let overlay = file.overlay { candidates += try rows(Self.selectByKey, id, of: table, in: overlay) }
+        var candidates = try rows(Self.selectByKey, id.value, of: table, in: connection)
+        if let overlay = file.overlay { candidates += try rows(Self.selectByKey, id.value, of: table, in: overlay) }
         var found: (shown: Row?, other: Row?)
         for candidate in candidates {
             let row = try newerRow(candidate.id, of: table) ?? candidate
@@ -119,32 +116,38 @@ final class RowStore: DatabasePart {
         try storedRows(at: key, of: table).shown
     }
 
+    /// Returns the stored rows of those in the application's table that meet an SQL condition.
+    func shownRows(of table: Table, _ layout: TableLayout, where condition: String, _ values: [SQLValue])
+        throws(TablesError) -> [Row]
+    {
+        let query = "SELECT \(layout.keyList) FROM \(layout.quotedName) WHERE \(condition)"
+        return try connection.all(query, values).map { key throws(TablesError) in try shownRow(key, of: table) }
+            .compactMap { $0 }
+    }
+
     /// Whether a table with automatic ids has stored any row with an origin.
     func hasOrigins(_ table: Table) throws(TablesError) -> Bool {
-        for case let source? in [connection, file.overlay]
-        where try source.hasRows("SELECT 1 FROM mesh_rows WHERE t = ? AND k > x'' LIMIT 1", [table.sqlID]) {
-            return true
-        }
-        return false
+        try file.hasBookkeeping("SELECT 1 FROM mesh_rows WHERE t = ? AND k > x'' LIMIT 1", [table.sqlID])
     }
 
     /// Returns the rows with an origin for which SQLite chose an id.
     func rows(firstNumbered id: SQLValue, of table: Table) throws(TablesError) -> [Row] {
         let start = Bytes.encoding(id.encode).storage
         let bounds = [start, start + repeatElement(0xff, count: 11)].map { SQLValue.blob(Bytes($0)) }
-        var rows: [Row] = []
-        for case let source? in [connection, file.overlay] {
-            for found in try source.all(
-                "SELECT k FROM mesh_rows WHERE t = ? AND k > ? AND k < ?", [table.sqlID] + bounds)
-            {
-                rows.append(try row(EncodedKey(found[0]), of: table))
-            }
-        }
-        return rows
+        let query = "SELECT k FROM mesh_rows WHERE t = ? AND k > ? AND k < ?"
+        let found =
+            try connection.all(query, [table.sqlID] + bounds) + (file.overlay?.all(query, [table.sqlID] + bounds) ?? [])
+        return try found.map { found throws(TablesError) in try row(EncodedKey(found[0]), of: table) }
     }
 
-    /// Visits the stored rows of a table; the closure must not save any.
-    func forEachRow(of table: Table, _ body: (Row) throws(TablesError) -> Void) throws(TablesError) {
+    /// Visits the stored rows of a table, or only those with some identities; the closure must not save any.
+    func forEachRow(of table: Table, among ids: Set<EncodedKey>? = nil, _ body: (Row) throws(TablesError) -> Void)
+        throws(TablesError)
+    {
+        if let ids {
+            for row in try rows(ids, of: table) { try body(row) }
+            return
+        }
         let query = "SELECT k, alias, state FROM mesh_rows WHERE t = ?"
         var overlaid: Set<EncodedKey> = []
         for source in [file.overlay, connection] {
@@ -206,9 +209,9 @@ final class RowStore: DatabasePart {
 
     /// Returns the values of all columns of a row by ID.
     func values(of state: RowState, _ table: Table) throws(TablesError) -> [SQLValue?] {
-        var values: [SQLValue?] = []
-        for id in table.columns.indices { values.append(try value(of: id, rule: table.columns[id].rule, in: state)) }
-        return values
+        try table.columns.enumerated().map { id, column throws(TablesError) in
+            try value(of: id, rule: column.rule, in: state)
+        }
     }
 
     /// Returns the row that a table with automatic ids last held under an id.
@@ -248,12 +251,8 @@ final class RowStore: DatabasePart {
 
     /// Returns some of the rows that a table last held, which are enough to see what most rows have in common.
     func sampleRows(of table: Table) throws(TablesError) -> [Row] {
-        var rows: [Row] = []
         let query = "SELECT k, alias, state FROM mesh_rows WHERE t = ? AND deleted IS NULL LIMIT 200"
-        try connection.rows(query, [table.sqlID]) { found throws(TablesError) in
-            rows.append(try load(found, of: table))
-        }
-        return rows.filter { $0.shownKey != nil }
+        return try rows(query, of: table, in: connection).filter { $0.shownKey != nil }
     }
 }
 

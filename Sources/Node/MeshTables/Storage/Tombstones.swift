@@ -34,10 +34,7 @@ final class Tombstones: DatabasePart {
 
     /// Deletes a row again that a restored file has sent as an old one, which databases that have freed less accept.
     func repeatDeletion(of row: Row, _ entries: [Entry], freed: SyncProgress) throws(TablesError) {
-        var state = RowState()
-        state.join(entries)
-        try editor.write(state.deletion { freed.includes($0.version) }, to: row)
-        store.markChanged(row)
+        try editor.change(row, by: RowState(joining: entries).deletion { freed.includes($0.version) })
     }
 
     /// An SQL condition for the rows whose deletion is no longer in the log, so that all peers have it.
@@ -56,14 +53,12 @@ final class Tombstones: DatabasePart {
             guard let table = catalog.table(found.integer(3)) else { return }
             let row = try store.load(found, of: table)
             guard !row.isSequenceMark else { return }
-            if row.state.has(.number, Entry.wholeRow) { return renumbered.append(row) }
+            if row.state.isRenumbered { return renumbered.append(row) }
             if table.layout?.usesSequence == true, let id = try idIndex.key(of: row)[0].integer {
                 try idIndex.reserveFreedID(id, of: table)
             }
-            let deletions = row.state[Entry.wholeRow].filter { $0.kind == .deletion }
-            for entry in deletions {
-                writes[entry.version.author] = max(writes[entry.version.author], entry.version.stamp)
-            }
+            let deletions = row.state.entries(.deletion)
+            for entry in deletions { writes.include(entry.version) }
             guard deletions.contains(where: { $0.tag == 1 }) else { return }
             try connection.run("INSERT OR REPLACE INTO mesh_deleted VALUES (?, ?)", [hash(of: row), .integer(today)])
         }
