@@ -28,9 +28,7 @@ extension SharedDatabase {
 
     /// The batches that are not in the log, because of ``compact(heldBy:)`` or ``resync(with:)``.
     package var compacted: SyncProgress {
-        get throws(TablesError) {
-            try transactions.withCurrentState { () throws(TablesError) in try batchLog.compactedBatches() }
-        }
+        get throws(TablesError) { try transactions.withCurrentState(batchLog.compactedBatches) }
     }
 
     /// Writes a copy of the database to a new file, from which another replica can start.

@@ -78,7 +78,7 @@ extension SharedDatabase {
     }
 
     /// Whether bookkeeping waits for ``flushBookkeeping()``, as of the last transaction.
-    package var hasDeferredBookkeeping: Bool { file.hasDeferredBookkeeping }
+    package var hasDeferredBookkeeping: Bool { file.overlay != nil }
 
     /// The descriptions of the tables in which one column has taken the name of another, or that share a name.
     package var reusedNames: Bytes { matcher.reusedNames }

@@ -35,13 +35,9 @@ extension SharedDatabase {
     package var columnsWithOtherRules: [String] {
         get throws(TablesError) {
             try transactions.withCurrentState { () throws(TablesError) in
-                var names: [String] = []
-                for table in catalog.tables where table.description.presence == .present {
-                    for id in table.presentColumns where table.records[id].hasOtherRule {
-                        names.append("\(table.name).\(table.columns[id].names.current)")
-                    }
-                }
-                return names.sorted()
+                catalog.tables.filter { $0.isPresent }.flatMap { table in
+                    table.presentColumns.filter { table.records[$0].hasOtherRule }.map(table.fullName(of:))
+                }.sorted()
             }
         }
     }
@@ -81,17 +77,15 @@ extension SharedDatabase {
     private func missingSchema(of table: Table) -> [String] {
         if table.description.presence == .awaited {
             let namesake = catalog.sharedTable(named: table.name)
-            let exists = namesake?.description.presence == .present || namesake?.obstacle != nil
+            let exists = namesake?.isPresent == true || namesake?.obstacle != nil
             return [exists ? "the primary key of \(table.name)" : "the table \(table.name)"]
         }
         if table.isRebuilding { return ["the rebuild of \(table.name)"] }
-        guard table.description.presence == .present else { return table.obstacle.map { [$0] } ?? [] }
+        guard table.isPresent else { return table.obstacle.map { [$0] } ?? [] }
         let isBlocked = table.isBehind || table.layout == nil || table.rival != nil
-        var reasons = isBlocked ? table.obstacle.map { [$0] } ?? [] : []
-        for column in table.columns where column.presence == .awaited {
-            reasons.append("the column \(table.name).\(column.names.current)")
-        }
-        return reasons
+        let awaited = table.columns.indices.filter { table.columns[$0].presence == .awaited }
+        return (isBlocked ? table.obstacle.map { [$0] } ?? [] : [])
+            + awaited.map { "the column \(table.fullName(of: $0))" }
     }
 
     /// Returns how many logged batches a peer lacks, and the timestamp of the oldest.
@@ -106,9 +100,7 @@ extension SharedDatabase {
 
     /// The rows that are kept out of their tables because they violate a constraint, with the reasons.
     public var parkedRows: [(table: String, row: [SQLValue], reason: String)] {
-        get throws(TablesError) {
-            try transactions.withCurrentState { () throws(TablesError) in try parking.allParkedRows() }
-        }
+        get throws(TablesError) { try transactions.withCurrentState(parking.allParkedRows) }
     }
 
     /// The rows that violate a foreign key from or to a shared table.

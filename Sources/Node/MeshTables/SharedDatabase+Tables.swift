@@ -47,7 +47,7 @@ extension SharedDatabase {
     public var sharedTables: [String] {
         get throws(TablesError) {
             try transactions.withCurrentState {
-                catalog.tables.filter { $0.isShared && $0.description.presence == .present }.map { $0.name }
+                catalog.tables.filter { $0.isShared && $0.isPresent }.map { $0.name }
             }
         }
     }

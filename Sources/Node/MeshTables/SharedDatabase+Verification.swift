@@ -58,10 +58,8 @@ extension SharedDatabase {
     /// Returns the digests of all shared tables, and the batches that their content reflects.
     package func digests() throws(TablesError) -> (progress: SyncProgress, tables: [TableDigest]) {
         // A deferred change may let a parked row return, which peers have already seen happen.
-        if try transactions.withCurrentState({ () throws(TablesError) in try parking.hasParkedRows
-        }) {
-            try transactions.flushBookkeeping()
-        }
+        let hasParkedRows = try transactions.withCurrentState { () throws(TablesError) in try parking.hasParkedRows }
+        if hasParkedRows { try transactions.flushBookkeeping() }
         return try transactions.withCurrentState { () throws(TablesError) in
             var digests: [TableDigest] = []
             for table in catalog.tables {
@@ -83,7 +81,7 @@ extension SharedDatabase {
                 catalog.tables.filter {
                     $0.rival != nil
                         || $0.layout == nil
-                            && ($0.description.presence == .present || $0.isRebuilding || $0.obstacle != nil)
+                            && ($0.isPresent || $0.isRebuilding || $0.obstacle != nil)
                 }
                 .map { $0.name }
             }

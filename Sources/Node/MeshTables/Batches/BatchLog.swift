@@ -60,21 +60,20 @@ final class BatchLog: DatabasePart {
             Batch(clock.version(), previous: progress[clock.author], seen: progress.without(clock.author), draft))
     }
 
+    typealias LogEntry = (log: Connection, number: Int64, stamp: HybridLogicalClock.Stamp)
+
     /// Returns where the logged batches are that another database lacks, in the order in which they were applied.
     @_optimize(none)
-    func logEntries(
-        after progress: SyncProgress
-    ) throws(TablesError) -> [(log: Connection, number: Int64, stamp: HybridLogicalClock.Stamp)] {
-        var entries: [(log: Connection, number: Int64, stamp: HybridLogicalClock.Stamp)] = []
+    func logEntries(after progress: SyncProgress) throws(TablesError) -> [LogEntry] {
+        var entries: [LogEntry] = []
         for case let log? in [connection, file.overlay] {
             var rows: [[SQLValue]] = []
             for (author, stamp) in transaction.progress.stamps where stamp > progress[author] {
                 let known = WriteVersion(stamp: progress[author], author: author)
                 rows += try log.all("SELECT n, stamp FROM mesh_log WHERE stamp > ? AND author = ?", known.values)
             }
-            entries += rows.map { (log, $0[0].integer ?? 0, HybridLogicalClock.Stamp($0[1].unsigned)) }.sorted {
-                $0.1 < $1.1
-            }
+            rows.sort { $0[0].unsigned < $1[0].unsigned }
+            entries += rows.map { (log, $0[0].integer ?? 0, HybridLogicalClock.Stamp($0[1].unsigned)) }
         }
         return entries
     }

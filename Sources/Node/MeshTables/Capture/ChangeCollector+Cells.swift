@@ -152,7 +152,7 @@ extension ChangeCollector {
                 && row.table.columns[$0.column].presence == .awaited && ![.null, 0, ""].contains($0.value)
         }
         guard let hidden else { return }
-        let name = row.table.columns[hidden.column].names.current
+        let name = row.table.name(of: hidden.column)
         try conflictLog.recordConflict(
             row, explanation: "deleted while its \(name), \(hidden.value), waited for that column",
             lost: ConflictLog.encodeLostRow(try store.values(of: row.state, row.table)))

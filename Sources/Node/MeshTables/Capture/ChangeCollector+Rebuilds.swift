@@ -63,7 +63,7 @@ extension ChangeCollector {
             else { break }
             var values = try store.values(of: row.state, table)
             values[id] = .some(try store.value(of: entry, in: row.state))
-            let (name, former) = (table.columns[id].names.current, table.columns[entry.column].names.current)
+            let (name, former) = (table.name(of: id), table.name(of: entry.column))
             try conflictLog.recordConflict(
                 row, explanation: "deleted without having shown \(former), which may be \(name) renamed",
                 lost: ConflictLog.encodeLostRow(values))
@@ -78,14 +78,10 @@ extension ChangeCollector {
     ///   how an application makes room for a row whose key is equal under a collation.
     func deleteParkedCopies(of deleted: Row, at shownKey: [SQLValue]?) throws(TablesError) {
         let table = deleted.table
-        if parkedKeys[table.id] == nil {
-            var keys: [(id: EncodedKey, key: [SQLValue])] = []
-            for id in try parking.identities(in: table) {
-                keys.append((id, try id.parts(count: table.key.count).key))
-            }
-            parkedKeys[table.id] = keys
-        }
-        guard let layout = table.layout, let parked = parkedKeys[table.id], !parked.isEmpty else { return }
+        let parked = try parkedKeys[table.id].cached(
+            parking.identities(in: table).map { id throws(TablesError) in (id, try id.parts(count: table.key.count).key)
+            })
+        guard let layout = table.layout, !parked.isEmpty else { return }
         let key = try deleted.firstKey
         var collations = key.map { _ in Collation.binary }
         if let shownKey, !table.isAppendOnly, try connection.row(matching: shownKey, layout) == nil {

@@ -94,9 +94,7 @@ extension ConflictLog {
                     old?.isLive == true && isReplaced && isUnaware
                     || row.state.winner(.value, column)?.version == record.version
                 if !isOver, before[column] != row.state[column] { isOver = try isRestored(record, in: row) }
-            } else if let insertion = row.state.insertion, insertion.rank == .write,
-                insertion.version.stamp > record.version.stamp
-            {
+            } else if record.precedesInsertion(in: row.state) {
                 isOver = try isRestored(record, in: row)
             }
             guard isOver else {
@@ -169,7 +167,7 @@ extension ConflictLog {
             guard let rival, rival.value != entry.value else { continue }
             let (kept, lost): (Entry, Entry) = entry.replaces(rival) ? (entry, rival) : (rival, entry)
             let difference: Int64 = (lost.value.integer ?? 0) &- (kept.value.integer ?? 0)
-            let name: String = row.table.columns[entry.column].names.current
+            let name: String = row.table.name(of: entry.column)
             try recordConflict(
                 row,
                 explanation: "two restored or copied files disagree on \(name), to which one would add \(difference)")

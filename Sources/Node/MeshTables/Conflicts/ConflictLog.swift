@@ -19,6 +19,16 @@ final class ConflictLog: DatabasePart {
         let lost: SQLValue
         /// The version of the losing write of a cell, or the time after which an insertion can restore a row.
         let version: WriteVersion
+
+        /// Returns the losing write of a cell, if its row still has it.
+        func loser(in state: RowState) -> Entry? {
+            state.losers.first { SQLValue($0.column) == column && $0.version == version }
+        }
+
+        /// Whether the row was inserted again after the conflict.
+        func precedesInsertion(in state: RowState) -> Bool {
+            state.insertion.map { $0.rank == .write && $0.version.stamp > version.stamp } == true
+        }
     }
 
     static let limit: Int = 10_000
@@ -164,8 +174,9 @@ final class ConflictLog: DatabasePart {
 
     /// Updates the value of a conflict whose losing write is still in its row, where increments are added to it.
     func refresh(_ record: Record, in row: Row) throws(TablesError) {
-        let loser = row.state.losers.first { SQLValue($0.column) == record.column && $0.version == record.version }
-        guard let loser, case let lost = try encoded(loser, in: row.state), lost != record.lost else { return }
+        guard let loser = record.loser(in: row.state), case let lost = try encoded(loser, in: row.state),
+            lost != record.lost
+        else { return }
         guard !transaction.isDeferred else { return transaction.needsLock = true }
         try connection.run("UPDATE mesh_conflicts SET lost = ? WHERE n = ?", [lost, .integer(record.id)])
         unexported?.insert(record.id)
@@ -184,7 +195,7 @@ final class ConflictLog: DatabasePart {
     func recordLostRow(_ values: [SQLValue?], _ row: Row, state: RowState = RowState(), isReplaced: Bool = false)
         throws(TablesError)
     {
-        let now = WriteVersion(stamp: isReplaced ? Self.never : transaction.latest, author: clock.author)
+        let now = isReplaced ? nil : WriteVersion(stamp: transaction.latest, author: clock.author)
         try add([row.table.sqlID, row.id.value, .null], lost: .blob(Self.encodeLostRow(values, state: state)), now)
     }
 
@@ -205,8 +216,7 @@ final class ConflictLog: DatabasePart {
 
     /// Records a conflict of a row that was not deleted; the explanation takes the place of the column.
     func recordConflict(_ row: Row, explanation: String, lost: Bytes? = nil) throws(TablesError) {
-        let version = WriteVersion(stamp: Self.never, author: clock.author)
-        try add([row.table.sqlID, row.id.value, SQLValue(explanation)], lost: lost.map { .blob($0) } ?? .null, version)
+        try add([row.table.sqlID, row.id.value, SQLValue(explanation)], lost: lost.map { .blob($0) } ?? .null)
     }
 
     /// Records a row of an unshared table that a remote deletion has deleted, and of which no other copy exists.
@@ -217,8 +227,7 @@ final class ConflictLog: DatabasePart {
             for value in values { value.encode(into: &writer) }
         }
         let explanation = "this unshared row was deleted with its row of \(parent), which another computer deleted"
-        let version = WriteVersion(stamp: Self.never, author: clock.author)
-        try add([0, SQLValue(table.name.folded), SQLValue(explanation)], lost: lost, version)
+        try add([0, SQLValue(table.name.folded), SQLValue(explanation)], lost: lost)
     }
 
     static func encodeLostRow(_ values: [SQLValue?], state: RowState = RowState()) -> Bytes {
@@ -232,7 +241,8 @@ final class ConflictLog: DatabasePart {
     }
 
     /// - Parameter place: The table, row and column of a ``Record``.
-    private func add(_ place: [SQLValue], lost: SQLValue, _ version: WriteVersion) throws(TablesError) {
+    private func add(_ place: [SQLValue], lost: SQLValue, _ version: WriteVersion? = nil) throws(TablesError) {
+        let version = version ?? WriteVersion(stamp: Self.never, author: clock.author)
         guard !transaction.isDeferred else { return transaction.needsLock = true }
         let last = try connection.setting(Self.counterSetting).integer ?? 0
         let id = max(last, try connection.integer("SELECT max(n) FROM mesh_conflicts")) &+ 1
@@ -284,16 +294,10 @@ final class ConflictLog: DatabasePart {
         for record in try records(where: "typeof(c) <> 'text'", []) {
             guard let table = catalog.table(record.table) else { continue }
             let (state, id) = (try store.row(EncodedKey(record.row), of: table).state, SQLValue.integer(record.id))
-            if state.isAlive,
-                let loser = state.losers.first(where: {
-                    SQLValue($0.column) == record.column && $0.version == record.version
-                })
-            {
+            if state.isAlive, let loser = record.loser(in: state) {
                 try connection.run(
                     "UPDATE mesh_conflicts SET lost = ? WHERE n = ?", [try encoded(loser, in: state), id])
-            } else if record.column != .null
-                || state.insertion.map({ $0.rank == .write && $0.version.stamp > record.version.stamp }) == true
-            {
+            } else if record.column != .null || record.precedesInsertion(in: state) {
                 try remove(where: "n = ?", [id])
             }
         }

@@ -33,11 +33,9 @@ final class ConflictResolver: DatabasePart {
                 throw TablesError.schemaAndRows(table: conflict.table)
             }
             var values = conflict.lost
-            let stored = try connection.value("SELECT k FROM mesh_conflicts WHERE n = ?", [.integer(conflict.id)])
-            if layout.hasAutomaticIDs, let stored, let shared = catalog.sharedTable(named: conflict.table),
-                try connection.row(conflict.key, layout) != nil,
-                case let lost = try store.row(EncodedKey(stored), of: shared),
-                lost.shownKey == nil, try layout.choosesIDs || !lost.id.parts(count: 1).origins.isEmpty
+            if layout.hasAutomaticIDs, let shared = catalog.sharedTable(named: conflict.table),
+                try connection.row(conflict.key, layout) != nil, let lost = try stored(conflict, in: shared)?.row,
+                lost.shownKey == nil, try layout.choosesIDs || lost.origin != nil
             {
                 // SQLite has given the id to another row.
                 values[layout.key[0]] =
@@ -53,14 +51,19 @@ final class ConflictResolver: DatabasePart {
         try dismiss(conflict)
     }
 
+    private func stored(_ conflict: Conflict, in table: Table) throws(TablesError) -> (
+        record: ConflictLog.Record, row: Row
+    )? {
+        guard let record = try conflictLog.records(where: "n = ?", [.integer(conflict.id)]).first else { return nil }
+        return (record, try store.row(EncodedKey(record.row), of: table))
+    }
+
     /// Refuses to restore a deleted row over one that was inserted after the conflict, and has not won it.
     @_optimize(none)
     private func checkIsVacant(_ conflict: Conflict, in table: Table) throws(TablesError) {
-        guard let record = try conflictLog.records(where: "n = ?", [.integer(conflict.id)]).first,
-            case let row = try store.row(EncodedKey(record.row), of: table), row.state.isAlive,
-            let insertion = row.state.insertion, insertion.rank == .write,
-            insertion.version.stamp > record.version.stamp
-        else { return }
+        guard let (record, row) = try stored(conflict, in: table), record.precedesInsertion(in: row.state) else {
+            return
+        }
         throw .heldBack(
             "the newer row \(conflict.key.listed) of \(conflict.table) to be deleted or given another key; "
                 + "restoring would overwrite it")
@@ -90,10 +93,8 @@ final class ConflictResolver: DatabasePart {
         guard conflict.column == nil else { return false }
         return try transactions.withTransaction { () throws(TablesError) in
             guard let table = catalog.sharedTable(named: conflict.table), let layout = table.writableLayout,
-                layout.hasAutomaticIDs,
-                conflict.lost.count == layout.fields.count,
-                let stored = try connection.value("SELECT k FROM mesh_conflicts WHERE n = ?", [.integer(conflict.id)]),
-                case let row = try store.row(EncodedKey(stored), of: table), !row.state.isAlive, try row.id.hasOrigin,
+                layout.hasAutomaticIDs, conflict.lost.count == layout.fields.count,
+                let row = try stored(conflict, in: table)?.row, !row.state.isAlive, try row.id.hasOrigin,
                 try connection.row(conflict.key, layout) != nil
             else { return false }
             var values = conflict.lost

@@ -36,7 +36,9 @@ final class ForeignKeyActions: DatabasePart {
     /// By their new key: copies of the orphans whose key has just got a placeholder.
     private var movedOrphans: [Row.Reference: Row] = [:]
 
-    override func resetForTransaction() { movedOrphans = [:] }
+    override func resetForTransaction() { forgetMovedOrphans() }
+
+    func forgetMovedOrphans() { movedOrphans = [:] }
 
     /// Returns the orphan that an action has just moved to a key, as it was before.
     func orphan(movedTo key: [SQLValue], in table: Table) -> Row? {
@@ -50,19 +52,11 @@ final class ForeignKeyActions: DatabasePart {
         /// The values of the columns that locate the row.
         let locator: [SQLValue]
         /// The new values of the foreign key; `nil` to delete the row.
-        let reference: [SQLValue]?
+        var reference: [SQLValue]?
         /// The values to use if the table refuses those.
         var alternative: [SQLValue]?
         var isPlaceholder: Bool = false
-
-        var fallback: Action? {
-            alternative.map {
-                Action(cause: cause, values: values, locator: locator, reference: $0, isPlaceholder: isPlaceholder)
-            }
-        }
     }
-
-    func forgetMovedOrphans() { movedOrphans = [:] }
 
     /// Returns the given changes and all that they cause.
     func runActionsOnLocalTables(_ changes: [ParentChange]) throws(TablesError) -> [ParentChange] {
@@ -313,7 +307,8 @@ final class ForeignKeyActions: DatabasePart {
                     let old = action.cause.table.key.map { action.cause.old[$0] }.listed
                     try conflictLog.recordConflict(parent, explanation: "\(name) still refers to \(old): \(reason)")
                 }
-                pending = refused.compactMap { $0.action.fallback }
+                pending = refused.map { $0.action }.filter { $0.alternative != nil }
+                for index in pending.indices { pending[index].reference = pending[index].alternative.take() }
             } else {
                 pending = refused.map { $0.action }.reversed()
             }

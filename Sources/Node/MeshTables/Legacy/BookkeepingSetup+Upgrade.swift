@@ -61,7 +61,7 @@ extension BookkeepingSetup {
         guard description.key.count == definition.key.count else { return nil }
         let table = Table(id: record[0].integer ?? 0, description)
         for id in table.columns.indices where table.columns[id].presence == .present {
-            guard let index = definition.index(of: table.columns[id].names.current) else { continue }
+            guard let index = definition.index(of: table.name(of: id)) else { continue }
             table.records[id] = Table.ColumnRecord(position: index, affinity: definition.columns[index].affinity)
         }
         (table.isShared, table.wasCaptured, table.isBehind, table.isAppendOnly) = (true, true, true, record[2] != 0)

@@ -42,15 +42,6 @@ final class Merger: DatabasePart {
         return true
     }
 
-    func mappings(for changes: Changes) throws(TablesError) -> [Int64: TableMapping] {
-        var mappings: [Int64: TableMapping] = [:]
-        let all = Array(changes.tables.values)
-        for id in changes.tables.keys.sorted() {
-            if let remote = changes.tables[id] { mappings[id] = try matcher.mapping(for: remote, among: all) }
-        }
-        return mappings
-    }
-
     func buffer(_ batch: Batch) throws(TablesError) {
         // A malformed batch must fail now, and not in every later transaction.
         if batch.isLegacy { _ = try batch.body(LegacyBatch.init(from:)) } else { try batch.changes().validate() }
@@ -90,7 +81,7 @@ final class Merger: DatabasePart {
     func merge(_ changes: Changes, context: SyncProgress, isSnapshot: Bool = false) throws(TablesError) {
         invariant(!transaction.isDeferred, "remote rows are merged under the write lock")
         if isSnapshot { transaction.hasSnapshot = true }
-        let mappings = try mappings(for: changes)
+        let mappings = try matcher.mappings(for: changes)
         for (id, mapping) in mappings where !isSnapshot && changes.tables[id]?.presence == .dropped {
             transaction.tablesUnsharedBySenders.insert(mapping.table.id)
         }
@@ -228,7 +219,7 @@ extension Merger {
         }
         for earlier in forgotten where !earlier.isLegacy {
             let changes = try earlier.changes()
-            let mappings = try mappings(for: changes)
+            let mappings = try matcher.mappings(for: changes)
             try changes.forEachRow { change throws(TablesError) in
                 guard let table = mappings[change.table]?.table else { return }
                 let row = try store.row(change.id, of: table)
@@ -250,7 +241,7 @@ extension Merger {
         guard case let until = try connection.setting(names[2]), until != .null else { return }
         guard context[clock.author].rawValue <= until.unsigned else { return try connection.set(names[2], to: .null) }
         let (first, last) = (try connection.setting(names[0]).unsigned, try connection.setting(names[1]).unsigned)
-        let mappings = try mappings(for: changes)
+        let mappings = try matcher.mappings(for: changes)
         try changes.forEachRow { change throws(TablesError) in
             guard let mapping = mappings[change.table] else { return }
             let row = try store.row(change.id, of: mapping.table)

@@ -89,13 +89,10 @@ final class Receiver: DatabasePart {
         let (context, long) = (try batch.context(), try longValues.storeParts(of: batch.bytes))
         return try transactions.withTransaction(peer: context.only(batch.author)) { () throws(TablesError) in
             guard batch.previous == transaction.progress[batch.author], try merger.missingDependency(of: batch) == nil
-            else {
-                return false
-            }
+            else { return false }
             try matcher.matchReusedNames(in: others)
-            try longMerge.begin(
-                merging: try longValues.name(ifWhole: long) ?? .blob(batch.bytes), batch.version.values,
-                context: context)
+            try longMerge.storeForMerge(batch.bytes, long, version: batch.version)
+            try longMerge.begin(context: context)
             return true
         }
     }
@@ -109,8 +106,8 @@ final class Receiver: DatabasePart {
             guard !transaction.progress.covers(snapshot.progress),
                 compacted.allSatisfy({ transaction.progress[$0.key] == .zero })
             else { return false }
-            try longMerge.begin(
-                merging: try longValues.name(ifWhole: long) ?? .blob(bytes), [.null, .null], context: snapshot.progress)
+            try longMerge.storeForMerge(bytes, long)
+            try longMerge.begin(context: snapshot.progress)
             return true
         }
     }
@@ -130,7 +127,7 @@ final class Receiver: DatabasePart {
         try transactions.withTransaction(peer: decoded.progress) { () throws(TablesError) in
             if transaction.progress.covers(decoded.progress) { return }
             if let missed, try isCurrent(missed) { return try snapshots.merge(missed.snapshot, freed: missed.freed) }
-            let localIDs = try merger.mappings(for: decoded.changes).mapValues { $0.table.id }
+            let localIDs = try matcher.mappings(for: decoded.changes).mapValues { $0.table.id }
             try snapshots.merge(decoded, freed: try snapshots.freedRows(of: decoded, localIDs: localIDs))
         }
     }
@@ -156,7 +153,7 @@ extension Receiver {
         }
         let mappings = try transactions.withTransaction(peer: snapshot.progress) {
             () throws(TablesError) -> [Int64: TableMapping]? in
-            transaction.progress.covers(snapshot.progress) ? nil : try merger.mappings(for: snapshot.changes)
+            transaction.progress.covers(snapshot.progress) ? nil : try matcher.mappings(for: snapshot.changes)
         }
         guard let mappings else { return nil }
         let records = catalog.storedTables

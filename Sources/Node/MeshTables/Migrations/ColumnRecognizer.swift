@@ -25,7 +25,7 @@ final class ColumnRecognizer: DatabasePart {
             for (index, id) in zip(definition.key, table.key) { ids[index] = id }
             return definition.key.count == table.key.count ? ids : nil
         }
-        let recorded = old.map { table.columns[$0].names.current }
+        let recorded = old.map { table.name(of: $0) }
         let current = tracked?.count == old.count ? tracked ?? recorded : recorded
         // A renamed column may have taken the name of a dropped one.
         for isRenamed in [true, false] {
@@ -64,12 +64,12 @@ final class ColumnRecognizer: DatabasePart {
             }
             if let index = matches.first(where: { $0 == table.records[id].position }) ?? matches.first {
                 ids[index] = id
-                let (name, new) = (table.columns[id].names.current, definition.columns[index].name)
+                let (name, new) = (table.name(of: id), definition.columns[index].name)
                 notify("after the rebuild, \(table.name).\(new) counts as \(name) renamed")
             }
         }
         if let id = vanished.first(where: { !ids.contains($0) }), let index = ids.firstIndex(of: nil) {
-            let (name, new) = (table.columns[id].names.current, definition.columns[index].name)
+            let (name, new) = (table.name(of: id), definition.columns[index].name)
             notify(
                 "\(table.name).\(new) counts as a new column and not as \(name) renamed, judging by its values"
             )
@@ -169,7 +169,7 @@ extension ColumnRecognizer {
             ids[move.target] = move.id
             open.removeAll { $0 == move.id }
             targets.removeAll { $0.index == move.target }
-            let (name, new) = (table.columns[move.id].names.current, definition.columns[move.target].name)
+            let (name, new) = (table.name(of: move.id), definition.columns[move.target].name)
             notify("after the rebuild, \(table.name).\(new) counts as \(name) renamed")
             // In a swap, the values of one column are enough evidence.
             guard let displaced, let namesake = move.namesake, table.records[displaced].position == namesake,

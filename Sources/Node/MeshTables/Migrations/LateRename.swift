@@ -100,7 +100,7 @@ struct LateRename: PartsUser {
 
     private func field(_ id: Int) -> TableLayout.Field {
         TableLayout.Field(
-            id: id, name: table.columns[id].names.current, affinity: table.records[id].affinity,
+            id: id, name: table.name(of: id), affinity: table.records[id].affinity,
             rule: table.columns[id].rule, defaultValue: nil,
             idSource: table.layout?.fields.first { $0.id == id }?.idSource)
     }

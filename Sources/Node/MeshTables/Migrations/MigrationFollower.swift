@@ -40,22 +40,25 @@ final class MigrationFollower: DatabasePart {
             let (found, migration) = try follow(
                 table, definition, tracked: tracker.map { CaptureTriggers.trackedColumns(in: $0.sql) })
             migrations[found.id] = migration
-            if extended.contains(table.id), !migration.newColumns.isEmpty { try noteUnstoredNulls(of: table) }
+            if extended.contains(table.id), !migration.newColumns.isEmpty {
+                try connection.set(nullsSetting(of: table), to: 1)
+            }
             if !extended.contains(table.id), found.isBehind { found.markBehind(nil) }
             try store.forgetWaitingRows(of: found)
             guard let request = requests[table.id] else { continue }
             migrations[found.id]?.wasUnshared = true
             for id in found.presentColumns where !found.key.contains(id) {
-                found.columns[id].rule = request.rule(of: found.columns[id].names.current)
+                found.columns[id].rule = request.rule(of: found.name(of: id))
                 found.records[id].hasOtherRule = false
             }
         }
-        let names = catalog.tables.filter { $0.description.presence == .present }.map { $0.name.folded }
+        let names = catalog.tables.filter { $0.isPresent }.map { $0.name.folded }
         let tablesDigest = names.sorted().map { SQLValue($0) }.digest >> 36
         for table in catalog.tables {
-            table.description.namesakes = catalog.tables.filter {
-                $0.description.presence == .present && $0.description.names.follows(table.description.names)
-            }.map { $0.name }
+            let namesakes = catalog.tables.filter {
+                $0.isPresent && $0.description.names.follows(table.description.names)
+            }
+            table.description.namesakes = namesakes.map { $0.name }
             // Peers learn of a rename or a drop even if no row changes.
             if table.wasCaptured, table.description != descriptions[table.id] { batchLog.announce(table) }
             table.description.tablesDigest = tablesDigest
@@ -79,7 +82,7 @@ final class MigrationFollower: DatabasePart {
     }
 
     private func setAbsent(_ table: Table, _ notice: String) {
-        if table.description.presence == .present { notify(notice) }
+        if table.isPresent { notify(notice) }
         (table.description.presence, table.signature) = (.dropped, 0)
     }
 
@@ -107,7 +110,7 @@ final class MigrationFollower: DatabasePart {
                 migration.former = table
             }
             for id in successor.presentColumns where !successor.key.contains(id) {
-                let old = table.description.column(named: successor.columns[id].names.current)
+                let old = table.description.column(named: successor.name(of: id))
                 successor.columns[id].rule = old.map { table.columns[$0].rule } ?? .lastWriterWins
             }
             return (successor, migration)
@@ -147,8 +150,7 @@ final class MigrationFollower: DatabasePart {
         if table.description.names.tokens.isEmpty { table.description.names.addTokens([newToken()]) }
         for id in table.presentColumns where !ids.contains(id) {
             if table.columns[id].rule != .lastWriterWins {
-                notify(
-                    "the column \(table.name).\(table.columns[id].names.current) is gone, and its merge rule with it")
+                notify("the column \(table.fullName(of: id)) is gone, and its merge rule with it")
             }
             table.columns[id].presence = .dropped
             migration.droppedColumns.append(id)
@@ -174,7 +176,7 @@ final class MigrationFollower: DatabasePart {
                     namesakes.first { table.columns[$0].presence == .awaited } ?? namesakes.first
                     ?? absent.first {
                         table.columns[$0].presence == .awaited && table.columns[$0].names.follows(names)
-                            && definition.index(of: table.columns[$0].names.current) == nil
+                            && definition.index(of: table.name(of: $0)) == nil
                     }
                 let id = known ?? table.add(TableDescription.Column(names: names, presence: .present))
                 ids[index] = id
@@ -262,7 +264,7 @@ extension MigrationFollower {
         try matcher.absorb(
             column: dropped, into: id, of: table,
             replacement: LateRename(replacementIn: table, by: clock.author, in: parts))
-        let name = "\(table.name).\(table.columns[id].names.current)"
+        let name = table.fullName(of: id)
         notify("\(name) continues the dropped column of that name; values that differ are sent as updates")
     }
 }
@@ -278,7 +280,7 @@ extension MigrationFollower {
     {
         var (ids, columnCount): (Set<Int64>, Int) = ([], 0)
         for case (let table, let definition?) in definitions where table.signature != 0 {
-            let old = table.presentColumns.map { table.columns[$0].names.current }
+            let old = table.presentNames
             guard triggers.contains(where: { $0.owner == table.id }), table.name == definition.name,
                 definition.columns.map({ $0.name }).starts(with: old)
             else { return [] }
@@ -298,10 +300,6 @@ extension MigrationFollower {
     // MARK: - The NULLs of the other rows
 
     private func nullsSetting(of table: Table) -> String { "unstored nulls \(table.id)" }
-
-    private func noteUnstoredNulls(of table: Table) throws(TablesError) {
-        try connection.set(nullsSetting(of: table), to: 1)
-    }
 
     /// Shares those NULLs before a migration that reads every row anyway, and may give the column a default.
     @_optimize(none)

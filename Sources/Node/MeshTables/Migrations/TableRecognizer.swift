@@ -23,20 +23,23 @@ final class TableRecognizer: DatabasePart {
         try connection.set("tables", to: try connection.value(Self.tableNames) ?? .null)
     }
 
+    private func knownTables() throws(TablesError) -> [String] {
+        try connection.strings("SELECT value FROM json_each(?)", [try connection.setting("tables")])
+    }
+
     /// Remembers the tables that have appeared together with the disappearance of a shared or formerly shared one.
     ///
     /// - Parameter taken: The folded names of the tables that are shared already.
     @_optimize(none)
     func recordPossibleSuccessors(excluding taken: [String]) throws(TablesError) {
-        let (list, known) = ("SELECT value FROM json_each(?)", try connection.setting("tables"))
-        let before = try connection.strings(list, [known]).map { $0.folded }
+        let before = try knownTables().map { $0.folded }
         let after = try connection.tableNames.map { $0.folded }
         for table in catalog.tables where table.wasCaptured {
             let names = try possibleSuccessors(of: table)
             let hasVanished = (names + [table.name.folded]).contains { before.contains($0) && !after.contains($0) }
             var new = names
             if hasVanished { new += after.filter { !before.contains($0) && !taken.contains($0) } }
-            if table.description.presence == .present, !hasVanished { new = [] }
+            if table.isPresent, !hasVanished { new = [] }
             guard new != names else { continue }
             try connection.set("successors \(table.id)", toNames: new)
         }
@@ -116,8 +119,7 @@ final class TableRecognizer: DatabasePart {
     }
 
     private func overlap(of table: Table, with other: TableDefinition) throws(TablesError) -> Overlap {
-        let columns = table.presentColumns
-        let common = columns.count { other.index(of: table.columns[$0].names.current) != nil }
+        let (columns, common) = (table.presentColumns, other.count(of: table.presentNames))
         let (layout, noted) = (TableLayout(other), try notedKeys(of: table))
         var overlap = Overlap()
         try store.forEachRow(of: table) { row throws(TablesError) in
@@ -131,7 +133,7 @@ final class TableRecognizer: DatabasePart {
                 guard let old = row[shown: id], old != .null else { continue }
                 if layout.cells.contains(where: { old.isEquivalent(to: values[$0]) }) {
                     equal += 1
-                } else if other.index(of: table.columns[id].names.current) != nil {
+                } else if other.index(of: table.name(of: id)) != nil {
                     different += 1
                 }
             }
@@ -164,15 +166,13 @@ final class TableRecognizer: DatabasePart {
     func findTables(_ triggers: [Connection.Trigger]) throws(TablesError) -> [(Table, TableDefinition?)] {
         let shared = catalog.tables.filter { $0.isShared }
         var found: [Int64: TableDefinition] = [:]
-        var formerNames: [Int64: [String]] = [:]
-        for table in shared { formerNames[table.id] = try namesToReturnTo(of: table) }
-        let sources: [(Table) -> [String]] = [
-            { table in triggers.filter { $0.owner == table.id }.prefix(1).map { $0.table } },
-            { [$0.name] }, { formerNames[$0.id] ?? [] },
+        let sources: [(Table) throws(TablesError) -> [String]] = [
+            { table in triggers.filter { $0.owner == table.id }.prefix(1).map { $0.table } }, { [$0.name] },
+            namesToReturnTo,
         ]
         for source in sources {
             for table in shared {
-                for name in source(table) where found[table.id] == nil {
+                for name in try source(table) where found[table.id] == nil {
                     guard !found.values.contains(where: { $0.name.folded == name.folded }) else { continue }
                     if let definition = try TableDefinition(name, connection), !definition.key.isEmpty {
                         found[table.id] = definition
@@ -192,7 +192,7 @@ final class TableRecognizer: DatabasePart {
     ///
     /// One that is no certain successor may be a private copy, so it is not shared unasked.
     func likelySuccessor(of table: Table) throws(TablesError) -> String? {
-        guard table.description.presence == .present else { return nil }
+        guard table.isPresent else { return nil }
         for name in try connection.tableNames {
             if catalog.sharedTable(named: name) == nil, let other = try TableDefinition(name, connection),
                 try holdsRows(of: table, other)
@@ -212,14 +212,12 @@ final class TableRecognizer: DatabasePart {
             return false
         }
         let keys = try store.sampleRows(of: table).compactMap { $0.shownKey }
-        let names = table.presentColumns.map { table.columns[$0].names.current }
-        let keyNames = table.key.map { table.columns[$0].names.current }
         for name in try connection.tableNames where !keys.isEmpty {
             guard catalog.sharedTable(named: name) == nil, let copy = try TableDefinition(name, connection),
-                (keyNames.allSatisfy { copy.index(of: $0) != nil }),
-                names.count(where: { copy.index(of: $0) != nil }) >= min(names.count, definition.columns.count)
+                copy.count(of: table.keyNames) == table.key.count,
+                copy.count(of: table.presentNames) >= min(table.presentColumns.count, definition.columns.count)
             else { continue }
-            for key in keys where try connection.hasRow(in: name, keyNames, key) {
+            for key in keys where try connection.hasRow(in: name, table.keyNames, key) {
                 table.description.names.rename(to: definition.name)
                 return true
             }
@@ -256,11 +254,9 @@ final class TableRecognizer: DatabasePart {
     /// This only names a table in a notice, or concerns one that the operator has asked to share. Continuing the former
     /// table sends its missing rows as deletions, so those must not be the majority.
     private func holdsRows(of table: Table, _ other: TableDefinition) throws(TablesError) -> Bool {
-        let names = table.presentColumns.map { table.columns[$0].names.current }
-        let keyNames = table.key.map { table.columns[$0].names.current }
-        let query = "SELECT 1 FROM main.\(quoted(other.name)) WHERE \(keyNames.condition) LIMIT 1"
-        guard keyNames.allSatisfy({ other.index(of: $0) != nil }),
-            names.count(where: { other.index(of: $0) != nil }) * 2 > names.count,
+        let query = "SELECT 1 FROM main.\(quoted(other.name)) WHERE \(table.keyNames.condition) LIMIT 1"
+        guard other.count(of: table.keyNames) == table.key.count,
+            other.count(of: table.presentNames) * 2 > table.presentColumns.count,
             try connection.compilationError(query) == nil
         else { return false }
         let keys = try store.sampleRows(of: table).compactMap { $0.shownKey }
@@ -285,8 +281,7 @@ extension TableRecognizer {
     ///
     /// A table that has existed beside it, as a kept original does, has outdated rows. Only a rival may yet replace it.
     private func namesToReturnTo(of table: Table) throws(TablesError) -> [String] {
-        let known = try connection.strings("SELECT value FROM json_each(?)", [try connection.setting("tables")])
-        let others = Set(known.map { $0.folded }).subtracting(try catalog.namesBeforeRenames(of: table))
+        let others = Set(try knownTables().map { $0.folded }).subtracting(try catalog.namesBeforeRenames(of: table))
         return table.description.names.former.reversed().filter { !others.contains($0) }
     }
 
@@ -295,7 +290,7 @@ extension TableRecognizer {
     /// - Parameter descriptions: The tables before the migration, by ID.
     @_optimize(none)
     func recordRenames(since descriptions: [Int64: TableDescription]) throws(TablesError) {
-        let present = catalog.tables.filter { $0.description.presence == .present }
+        let present = catalog.tables.filter { $0.isPresent }
         for table in present where table.wasCaptured && !table.description.names.former.isEmpty {
             let old = try catalog.namesBeforeRenames(of: table)
             var names = old

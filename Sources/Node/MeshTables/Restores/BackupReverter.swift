@@ -28,7 +28,7 @@ final class BackupReverter: DatabasePart {
         try checkGroup(ofBackup: path, name)
         let backup = try SharedDatabase(copyOf: path).parts
         let shared = try transactions.withCurrentState {
-            catalog.tables.filter { $0.isShared && $0.description.presence == .present }
+            catalog.tables.filter { $0.isShared && $0.isPresent }
         }
         let targets = shared.filter { !$0.isAppendOnly }
         for table in targets { try checkColumns(of: table, in: backup.file.connection) }

@@ -98,12 +98,7 @@ final class InheritedChanges: DatabasePart {
     func recordUndoneInsertion(_ touch: TouchedRows.Touch, of table: Table) throws(TablesError) {
         guard touch.isInsertionInherited, !touch.isInherited, let tag = touch.insertion else { return }
         let (row, version) = (Row(table, EncodedKey(touch.key)), clock.version(isInherited: true))
-        let deletion = Entry(kind: .deletion, version: version, tag: tag)
-        try add(
-            InheritedRow(
-                table: table.id, id: row.id, version: version, entries: [deletion], values: Bytes(),
-                listingDay: max(1, clock.today)),
-            for: row)
+        try addDeletion(of: row, version: version, tag: tag, values: Bytes())
     }
 
     /// Records that a row is deleted whose insertion a restored file has made in the name of its original.
@@ -115,12 +110,16 @@ final class InheritedChanges: DatabasePart {
             !transaction.progress.includes(insertion.version)
         else { return }
         guard !transaction.isDeferred else { return transaction.needsLock = true }
-        let deletion = Entry(kind: .deletion, version: insertion.version, tag: insertion.tag)
-        try add(
-            InheritedRow(
-                table: row.table.id, id: row.id, version: insertion.version, entries: [deletion],
-                values: ConflictLog.encodeLostRow(try store.values(of: row.state, row.table)),
-                listingDay: max(1, clock.today)), for: row)
+        let values = ConflictLog.encodeLostRow(try store.values(of: row.state, row.table))
+        try addDeletion(of: row, version: insertion.version, tag: insertion.tag, values: values)
+    }
+
+    private func addDeletion(of row: Row, version: WriteVersion, tag: UInt64, values: Bytes) throws(TablesError) {
+        let entries = [Entry(kind: .deletion, version: version, tag: tag)]
+        var inherited = InheritedRow(
+            table: row.table.id, id: row.id, version: version, entries: entries, values: values)
+        inherited.listingDay = max(1, clock.today)
+        try add(inherited, for: row)
     }
 
     private func add(_ inherited: InheritedRow, for row: Row) throws(TablesError) {
@@ -254,8 +253,7 @@ final class InheritedChanges: DatabasePart {
     /// Makes the references to replaced rows name the rows that have taken their place.
     @_optimize(none)
     private func redirectReplacedOrigins() throws(TablesError) {
-        let origins = replacedOrigins
-        replacedOrigins = [:]
+        let origins = exchange(&replacedOrigins, with: [:])
         for table in catalog.tables where !origins.isEmpty {
             let columns =
                 table.layout?.fields.filter { $0.idSource != nil && !table.key.contains($0.id) }.map { $0.id } ?? []

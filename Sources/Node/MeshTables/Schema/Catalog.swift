@@ -101,7 +101,7 @@ final class Catalog: DatabasePart {
         let revision = SQLValue.integer(.random(in: .min ... .max))
         try connection.set("revision", to: revision)
         try connection.set("schema", to: SQLValue(unsigned: try connection.schemaDigest()))
-        try saveSchemaVersion()
+        try connection.set(Self.versionSetting, to: .integer(try otherSchemaChanges))
         loadedSchema = (try connection.integer("PRAGMA schema_version"), revision)
     }
 
@@ -120,7 +120,7 @@ final class Catalog: DatabasePart {
             {
                 table.obstacle = "a primary key of \(table.name), without which it is not shared"
             }
-            guard table.isShared, table.description.presence == .present,
+            guard table.isShared, table.isPresent,
                 let definition = try TableDefinition(table.name, connection)
             else { continue }
             if let error = try definition.readError(connection) {
@@ -129,16 +129,15 @@ final class Catalog: DatabasePart {
             }
             let ids = table.presentColumns
             let layout = TableLayout(definition, ids: ids, rules: ids.map { table.columns[$0].rule })
-            let name = table.name.folded
+            let (name, hadIDs) = (table.name.folded, try idSource(of: table) != nil)
             layout.isUTF8 = isUTF8
             layout.usesSequence = definition.isAutoincrement && hasSequences
-            layout.hasAutomaticIDs = try hasAutomaticIDs(table, definition)
-            layout.hasTriggers = triggers.contains { $0.table.folded == name }
-            let checks = triggers.filter { $0.table.folded == name }.map { $0.sql.folded }
-                .filter { $0.includes("raise") && $0.includes("insert") }
-            layout.checkedTables = tables.filter { other in checks.contains { $0.includes(other.name.folded) } }.map {
-                $0.id
-            }
+            layout.hasAutomaticIDs = foreignKeys.hasOwnKey(definition) && (definition.hasRowidKey || hadIDs)
+            let own = triggers.filter { $0.table.folded == name }.map { $0.sql.folded }
+            layout.hasTriggers = !own.isEmpty
+            let checks = own.filter { $0.includes("raise") && $0.includes("insert") }
+            let checked = tables.filter { other in checks.contains { $0.includes(other.name.folded) } }
+            layout.checkedTables = checked.map { $0.id }
             // A name with a quotation mark is spelled differently in SQL.
             let word = name.prefix { !"\"'`".contains($0) }
             layout.isTriggerTarget = triggers.contains { word.isEmpty || $0.sql.folded.includes(String(word)) }
@@ -160,18 +159,16 @@ final class Catalog: DatabasePart {
     }
 
     private func findIDSources() {
-        for table in tables { if let layout = table.layout { findIDSources(layout) } }
-    }
-
-    private func findIDSources(_ layout: TableLayout) {
-        for index in layout.fields.indices where layout.fields[index].rule == .lastWriterWins {
-            let source = foreignKeys.source(of: layout.fields[index].name, in: layout.definition.name)
-            // A parent that is missing for the moment, as in a rebuild, still has its stored rows.
-            guard let parent = sharedTable(named: source.table), parent.key.count == 1,
-                parent.layout?.hasAutomaticIDs != false,
-                [parent.columns[parent.key[0]].names.folded, ""].contains(source.column)
-            else { continue }
-            layout.fields[index].idSource = parent.id
+        for layout in tables.compactMap({ $0.layout }) {
+            for (index, field) in layout.fields.enumerated() where field.rule == .lastWriterWins {
+                let source = foreignKeys.source(of: field.name, in: layout.definition.name)
+                // A parent that is missing for the moment, as in a rebuild, still has its stored rows.
+                guard let parent = sharedTable(named: source.table), parent.key.count == 1,
+                    parent.layout?.hasAutomaticIDs != false,
+                    [parent.columns[parent.key[0]].names.folded, ""].contains(source.column)
+                else { continue }
+                layout.fields[index].idSource = parent.id
+            }
         }
     }
 
@@ -220,10 +217,6 @@ final class Catalog: DatabasePart {
         }
     }
 
-    private func saveSchemaVersion() throws(TablesError) {
-        try connection.set(Self.versionSetting, to: .integer(try otherSchemaChanges))
-    }
-
     var hasUnshownRows: Bool { tables.contains { $0.hasUnshownRows } }
 
     var hasUnsentFills: Bool { tables.contains { !$0.fills.isEmpty } }
@@ -248,12 +241,6 @@ extension Catalog {
 
     private func setIDSource(_ source: IDSource, of table: Table) throws(TablesError) {
         try connection.set("ids \(table.id)", to: .integer(source.rawValue))
-    }
-
-    /// Whether a table has ids that SQLite chooses or has chosen, and that are not copied from another table.
-    func hasAutomaticIDs(_ table: Table, _ definition: TableDefinition) throws(TablesError) -> Bool {
-        guard foreignKeys.hasOwnKey(definition) else { return false }
-        return try definition.hasRowidKey ? true : idSource(of: table) != nil
     }
 
     /// Records whether SQLite chooses the ids of a table, and returns whether a migration has just ended that.
@@ -293,10 +280,9 @@ extension Catalog {
     @_optimize(none)
     func findRival(of table: Table) throws(TablesError) -> String? {
         guard !table.description.names.former.isEmpty else { return nil }
-        let columns = table.presentColumns.map { table.columns[$0].names.current }
         for name in try namesBeforeRenames(of: table).reversed() {
             guard let other = try TableDefinition(name, connection),
-                columns.count(where: { other.index(of: $0) != nil }) * 2 >= columns.count
+                other.count(of: table.presentNames) * 2 >= table.presentColumns.count
             else { continue }
             return other.name
         }

@@ -42,6 +42,16 @@ struct TableMapping {
 /// Where one column or table has taken the name of another, the tokens that earlier matches have exchanged decide.
 /// What matches nothing is stored as awaited, so no change ever has to wait as a whole.
 final class SchemaMatcher: DatabasePart {
+    /// Returns the mappings of the tables of a batch or snapshot, by the sender's IDs.
+    func mappings(for changes: Changes) throws(TablesError) -> [Int64: TableMapping] {
+        var mappings: [Int64: TableMapping] = [:]
+        let all = Array(changes.tables.values)
+        for (id, remote) in changes.tables.sorted(by: { $0.key < $1.key }) {
+            mappings[id] = try mapping(for: remote, among: all)
+        }
+        return mappings
+    }
+
     /// - Parameter others: The descriptions that have arrived from the same sender together with this one.
     func mapping(for remote: TableDescription, among others: [TableDescription] = []) throws(TablesError)
         -> TableMapping
@@ -58,14 +68,13 @@ final class SchemaMatcher: DatabasePart {
                 && $0.description.hasSameKey(as: remote) && !taken.contains($0.id)
         }
         func hasName(_ table: Table) -> Bool { table.description.names.folded == remote.names.folded }
-        func isPresent(_ table: Table) -> Bool { table.description.presence == .present }
-        let absent = candidates.filter { !isPresent($0) && $0.isShared }
+        let absent = candidates.filter { !$0.isPresent && $0.isShared }
         if let known = counterpart(of: remote), !taken.contains(known.id) {
-            candidates = [known] + candidates.filter { !isPresent($0) && !$0.isShared }
+            candidates = [known] + candidates.filter { !$0.isPresent && !$0.isShared }
         } else if remote.namesakes.isEmpty {
             // Here a new table has taken the name of one that the sender has not renamed yet.
             let renamed = candidates.filter {
-                isPresent($0) && $0.description.names.follows(remote.names)
+                $0.isPresent && $0.description.names.follows(remote.names)
                     && !remote.names.follows($0.description.names)
             }
             if !renamed.isEmpty { candidates = renamed }
@@ -74,7 +83,7 @@ final class SchemaMatcher: DatabasePart {
             candidates.removeAll { $0.description.presence != .awaited || !hasName($0) }
         }
         let found =
-            candidates.first { isPresent($0) && hasName($0) } ?? candidates.first { $0.isShared && hasName($0) }
+            candidates.first { $0.isPresent && hasName($0) } ?? candidates.first { $0.isShared && hasName($0) }
             ?? candidates.first { $0.isShared } ?? candidates.first(where: hasName) ?? candidates.first
         let table = try earlierRecord(of: found ?? catalog.addTable(awaited(remote)), among: candidates, remote)
         if table.description.presence == .awaited {
@@ -87,7 +96,7 @@ final class SchemaMatcher: DatabasePart {
             !catalog.tables.contains { $0.description.names.tokens.contains(token) }
         }
         table.description.names.addTokens(tokens)
-        if isPresent(table), !tokens.isEmpty, let first = table.description.names.former.first,
+        if table.isPresent, !tokens.isEmpty, let first = table.description.names.former.first,
             first != remote.names.folded, !remote.names.former.contains(first)
         {
             // The sender may have taken the renamed table for a new one.
@@ -97,7 +106,7 @@ final class SchemaMatcher: DatabasePart {
             table.description.names.addFormer(remote.names.former.filter { catalog.sharedTable(named: $0) == nil })
         }
         for other in candidates + absent.filter({ table in !candidates.contains { $0 === table } })
-        where other !== table && !isPresent(other) && !other.isRebuilding {
+        where other !== table && !other.isPresent && !other.isRebuilding {
             let isKeyRenamed = zip(remote.key, other.key).contains {
                 remote.columns[$0].names.follows(other.columns[$1].names)
             }
@@ -130,9 +139,7 @@ final class SchemaMatcher: DatabasePart {
     /// Returns the present table that was matched with a remote one before, or has its name in an equal schema.
     private func counterpart(of remote: TableDescription) -> Table? {
         guard remote.presence == .present else { return nil }
-        let present = catalog.tables.filter {
-            $0.description.presence == .present && $0.description.hasSameKey(as: remote)
-        }
+        let present = catalog.tables.filter { $0.isPresent && $0.description.hasSameKey(as: remote) }
         return present.first { $0.description.names.sharesToken(with: remote.names) }
             ?? present.first {
                 $0.description.tablesDigest == remote.tablesDigest && $0.name.folded == remote.names.folded
@@ -299,7 +306,7 @@ final class SchemaMatcher: DatabasePart {
             try store.save(row)
         }
         if let rename, table.columns[source].presence == .dropped {
-            let (name, former) = (table.columns[id].names.current, table.columns[source].names.current)
+            let (name, former) = (table.name(of: id), table.name(of: source))
             notify("a peer shows that \(table.name).\(name) is \(former) renamed")
             try rename.confirm(id)
         }

@@ -91,6 +91,17 @@ final class Table {
         }
     }
 
+    var isPresent: Bool { description.presence == .present }
+
+    /// The names of the present columns in the order of the application's table, and those of the key.
+    var presentNames: [String] { presentColumns.map(name(of:)) }
+    var keyNames: [String] { key.map(name(of:)) }
+
+    func name(of column: Int) -> String { columns[column].names.current }
+
+    /// Returns the name of a column with that of its table, as in `notes.views`.
+    func fullName(of column: Int) -> String { "\(name).\(name(of: column))" }
+
     /// Whether a present column has a merge rule, and had the name that another has now.
     func hasRenamedColumn(with rule: MergeRule, from names: Names) -> Bool {
         rule != .lastWriterWins

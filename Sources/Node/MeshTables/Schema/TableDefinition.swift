@@ -176,6 +176,9 @@ struct TableDefinition {
         return columns.firstIndex { $0.name.folded == folded }
     }
 
+    /// Returns how many of these columns the table has.
+    func count(of names: [String]) -> Int { names.count { index(of: $0) != nil } }
+
     /// Returns the number of rows with NULL in their key.
     func nullKeyCount(_ connection: Connection) throws(TablesError) -> Int {
         let isNull = keyNames.map { "\(quoted($0)) IS NULL" }.joined(separator: " OR ")

@@ -61,7 +61,7 @@ final class TableSharing: DatabasePart {
         for request in requests {
             guard let table = catalog.sharedTable(named: request.name) else { continue }
             for id in table.presentColumns where table.columns[id].rule == .lastWriterWins {
-                let rule = request.rule(of: table.columns[id].names.current)
+                let rule = request.rule(of: table.name(of: id))
                 if table.records[id].addTime > .zero, table.columns[id].names.former.isEmpty,
                     table.hasRenamedColumn(with: rule, from: table.columns[id].names)
                 {
@@ -100,7 +100,7 @@ final class TableSharing: DatabasePart {
         var new: [SharedTable] = []
         for request in requests {
             guard let table = catalog.sharedTable(named: request.name),
-                table.description.presence == .present || table.isRebuilding
+                table.isPresent || table.isRebuilding
             else {
                 if try !tableRecognizer.isUndecided(request) { new.append(request) }
                 continue
@@ -194,8 +194,7 @@ extension TableSharing {
             table.description.names.takeTokens()
             try matcher.retire(table, keepsRows: true)
         }
-        try longMerge.storeForMerge(
-            try longValues.name(ifWhole: waiting.parts) ?? .blob(waiting.snapshot), [.null, .null])
+        try longMerge.storeForMerge(waiting.snapshot, waiting.parts)
         try connection.set(DatabaseFile.setAsideSetting, to: 1)
     }
 }

@@ -19,14 +19,16 @@ final class LongMerge: DatabasePart {
         var ids: [Int64: Set<Int64>] = [:]
     }
 
-    func storeForMerge(_ content: SQLValue, _ version: [SQLValue]) throws(TablesError) {
-        try connection.run(Bookkeeping.logBatch, version + [content])
+    /// Stores a batch, or without a version a snapshot, whose bytes may be in the parts of a long value already.
+    func storeForMerge(_ bytes: Bytes, _ long: LongValue?, version: WriteVersion? = nil) throws(TablesError) {
+        let content: SQLValue = if let long, try longValues.isWhole(long) { long.name } else { .blob(bytes) }
+        try connection.run(Bookkeeping.logBatch, (version?.values ?? [.null, .null]) + [content])
         try connection.set(
             DatabaseFile.mergeSetting, to: .integer(try connection.integer("SELECT max(n) FROM mesh_log")))
     }
 
-    func begin(merging content: SQLValue, _ version: [SQLValue], context: SyncProgress) throws(TablesError) {
-        try storeForMerge(content, version)
+    /// Announces the merge of what was just stored.
+    func begin(context: SyncProgress) throws(TablesError) {
         // The writes between the slices may concern these rows, but have not seen all of them. An empty batch makes
         // peers wait for the rows, and the writes themselves then count as concurrent with them.
         try batchLog.publish()
@@ -39,8 +41,7 @@ final class LongMerge: DatabasePart {
 
     /// Merges what is stored; after an interruption, the rows that were merged before change nothing.
     func finishMerge() throws(TablesError) {
-        let stored = try runner.withReadTransaction(collects: false, readMerge)
-        let (position, source) = if let stored { stored } else { try runner.withSlice(readMerge) }
+        let (position, source) = try read(readMerge)
         /// Returns false if another process has finished the merge.
         func slice(isRepeatable: Bool = false, _ body: () throws(TablesError) -> Void) throws(TablesError) -> Bool {
             try runner.withSlice(isRepeatable: isRepeatable) { () throws(TablesError) in
@@ -57,14 +58,12 @@ final class LongMerge: DatabasePart {
         }
         var localIDs: [Int64: Int64] = [:]
         let isBegun = try slice(isRepeatable: true) { () throws(TablesError) in
-            localIDs = try merger.mappings(for: changes).mapValues { $0.table.id }
+            localIDs = try matcher.mappings(for: changes).mapValues { $0.table.id }
         }
         guard isBegun, let source else { return }
         var (isSnapshot, deletions): (Bool, Deletions) = (false, Deletions())
         if case .snapshot(let snapshot) = source {
-            func find() throws(TablesError) -> Deletions { try self.deletions(in: snapshot, localIDs: localIDs) }
-            let found = try runner.withReadTransaction(collects: false, find)
-            deletions = if let found { found } else { try runner.withSlice(find) }
+            deletions = try read { () throws(TablesError) in try self.deletions(in: snapshot, localIDs: localIDs) }
             isSnapshot = true
         }
         var (pace, rows, weight, isOpen): (Pace, [Changes.Change], Int, Bool) = (file.pace, [], 0, true)
@@ -104,11 +103,20 @@ final class LongMerge: DatabasePart {
         try runner.showUnshownRows()
     }
 
+    /// Runs a closure that only reads, without the write lock if possible.
+    private func read<Result>(_ body: () throws(TablesError) -> Result) throws(TablesError) -> Result {
+        if let result = try runner.withReadTransaction(collects: false, body) {
+            result
+        } else {
+            try runner.withSlice(body)
+        }
+    }
+
     /// Returns the rows that must wait for the last slice: visible updates, and children whose parent may be missing.
     private func mergeSlice(_ changes: Changes, context: SyncProgress, isSnapshot: Bool) throws(TablesError)
         -> [Changes.Change]
     {
-        let (missed, mappings) = (try missedChildren(among: changes), try merger.mappings(for: changes))
+        let (missed, mappings) = (try missedChildren(among: changes), try matcher.mappings(for: changes))
         let views = mappings.compactMapValues { mapping in
             mapping.table.writableLayout.map { store.view(of: mapping.table, $0) }
         }
@@ -187,7 +195,7 @@ final class LongMerge: DatabasePart {
     private func missedChildren(among changes: Changes) throws(TablesError) -> [Row.Reference: Row] {
         guard try file.hasRowsSetAside else { return [:] }
         var children: [Row.Reference: Row] = [:]
-        let mappings = try merger.mappings(for: changes)
+        let mappings = try matcher.mappings(for: changes)
         for (id, mapping) in mappings {
             let links = try delayedActions.linksToDeletedParents(from: mapping.table)
             guard !links.isEmpty, let layout = mapping.table.writableLayout else { continue }

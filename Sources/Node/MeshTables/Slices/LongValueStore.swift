@@ -27,6 +27,7 @@ extension Connection {
 ///
 /// The caller must have no transaction open. A crash leaves at most unused parts, which ``removeUnusedParts()`` frees.
 final class LongValueStore: DatabasePart {
+
     /// Writes each part of a value in a transaction of its own; `nil` if the value is short.
     func storeParts(of bytes: Bytes) throws(TablesError) -> LongValue? {
         guard bytes.count > file.pace.partSize else { return nil }
@@ -44,11 +45,9 @@ final class LongValueStore: DatabasePart {
         try runSlice("INSERT INTO mesh_log (author, batch) VALUES (?, ?)", with: parts.map { [name, .blob($0)] })
     }
 
-    /// Returns the name of a value, unless another process or a restore has since removed any of its parts.
-    func name(ifWhole value: LongValue?) throws(TablesError) -> SQLValue? {
-        guard let value else { return .none }
-        let count = try connection.integer("SELECT count(*) FROM mesh_log WHERE author = ?", [value.name])
-        return count == value.partCount ? .some(value.name) : .none
+    /// Whether no other process or restore has removed any of the parts of a value.
+    func isWhole(_ value: LongValue) throws(TablesError) -> Bool {
+        try connection.integer("SELECT count(*) FROM mesh_log WHERE author = ?", [value.name]) == value.partCount
     }
 
     /// Deletes the parts of the values that have left the log, or that a crash has kept from entering it.
@@ -88,12 +87,7 @@ final class LongValueStore: DatabasePart {
     }
 
     /// Replays the committed ``RedoLog`` in slices; the next ordinary transaction removes its setting.
-    func replayRedoLog() throws(TablesError) {
-        var pace = file.pace
-        while case let rowCount = pace.rowCount,
-            try pace.run({ () throws(TablesError) in try replaySlice(rowCount: rowCount) })
-        {}
-    }
+    func replayRedoLog() throws(TablesError) { try file.pace.repeating(replaySlice) }
 
     private func replaySlice(rowCount: Int) throws(TablesError) -> Bool {
         try file.begin("BEGIN IMMEDIATE", Transaction())

@@ -30,6 +30,12 @@ package struct Pace {
         return min(next, 2 * Pace().rowCount)
     }
 
+    /// Runs slices, each of which is told its number of rows, for as long as they return true.
+    func repeating(_ slice: (_ rowCount: Int) throws(TablesError) -> Bool) throws(TablesError) {
+        var pace = self
+        while case let limit = pace.rowCount, try pace.run({ () throws(TablesError) in try slice(limit) }) {}
+    }
+
     /// Runs a slice, and pauses if it returns true.
     mutating func run(_ slice: () throws(TablesError) -> Bool) throws(TablesError) -> Bool {
         let start = SharedDatabase.systemTime()

@@ -76,7 +76,7 @@ final class RedoLog {
             try file.begin("BEGIN IMMEDIATE", Transaction())
             defer { file.end() }
             guard try connection.hasAllBookkeeping, try !file.hasPartsToReplay else { return false }
-            for value in values where try longValues.name(ifWhole: value) == nil { return false }
+            for value in values where try !longValues.isWhole(value) { return false }
             guard try prepare() else { return false }
             try connection.remove(Rehearsal.setting)
             try connection.set(Self.setting, to: name)

@@ -42,7 +42,7 @@ final class Compactor: DatabasePart {
         var (part, size, hasMore): (SyncProgress, Int64, Bool) = (SyncProgress(), 0, false)
         try connection.rows("SELECT stamp, author, length(batch) FROM mesh_log WHERE stamp NOT NULL ORDER BY n") {
             row in
-            let version = WriteVersion(stamp: .init(row[0].unsigned), author: NodeID(row[1].unsigned))
+            let version = WriteVersion(stamp: row[0], author: row[1])
             guard progress.includes(version) else { return }
             hasMore = hasMore || size > 0 && size + row.integer(2) > file.pace.partSize
             size += row.integer(2)
@@ -60,11 +60,8 @@ extension Compactor {
     /// Hashes of the names that tables and columns had, and that no shared one has or had.
     var unusedNames: Set<UInt64> {
         var (unused, used): (Set<UInt64>, Set<UInt64>) = ([], [])
-        guard
-            catalog.tables.contains(where: { table in
-                (Entry.wholeRow..<table.columns.count).contains(where: table.isGone)
-            })
-        else { return [] }
+        let hasAny = catalog.tables.contains { (Entry.wholeRow..<$0.columns.count).contains(where: $0.isGone) }
+        guard hasAny else { return [] }
         for table in catalog.tables {
             for id in Entry.wholeRow..<table.columns.count {
                 if table.isInUse(id) { used.formUnion(table.nameHashes(id)) }
@@ -77,13 +74,10 @@ extension Compactor {
     /// Frees the values of dropped and unshared tables and of dropped columns, a week after all peers have followed.
     func freeValues(unusedBy peers: [Set<UInt64>]) throws(TablesError) {
         guard !peers.isEmpty else { return }
-        var hasWork = try transactions.withCurrentState { () throws(TablesError) in try reviewValues(peers, limit: 0) }
-        var pace = file.pace
-        while hasWork {
-            let limit = pace.rowCount
-            hasWork = try pace.run { () throws(TablesError) in
-                try transactions.withTransaction { () throws(TablesError) in try reviewValues(peers, limit: limit) }
-            }
+        let hasWork = try transactions.withCurrentState { () throws(TablesError) in try reviewValues(peers, limit: 0) }
+        guard hasWork else { return }
+        try file.pace.repeating { limit throws(TablesError) in
+            try transactions.withTransaction { () throws(TablesError) in try reviewValues(peers, limit: limit) }
         }
     }
 

@@ -144,9 +144,6 @@ extension DatabaseFile {
     /// The connection to which bookkeeping is written.
     var bookkeeping: Connection { transaction.isDeferred ? journal?.connection ?? connection : connection }
 
-    /// Whether bookkeeping waits for ``Transactions/flushBookkeeping()``, as of the last transaction.
-    var hasDeferredBookkeeping: Bool { overlay != nil }
-
     func lockJournal(creates: Bool) throws(TablesError) {
         let database = sidecar.database
         guard !database.isEmpty else { return }

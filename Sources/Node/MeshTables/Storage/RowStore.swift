@@ -54,7 +54,7 @@ final class RowStore: DatabasePart {
         return rows
     }
 
-    /// Decodes the columns `k`, `alias` and `state` of `mesh_rows`.
+    /// Decodes a row, counts it, and completes it with the fills of its table.
     func load(_ stored: Statement, of table: Table) throws(TablesError) -> Row {
         let row = try Row(table, stored: stored)
         try file.countRow()
@@ -181,11 +181,10 @@ final class RowStore: DatabasePart {
     /// Returns the value that a cell should have in its table, or `nil` if nobody has written it.
     func value(of column: Int, rule: MergeRule, in state: RowState) throws(TablesError) -> SQLValue? {
         let entries = state[column]
-        guard var winner = entries.first else { return .none }
-        if entries.count == 1, winner.kind == .value, winner.isLive { return try value(of: winner, in: state) }
+        guard let first = entries.first else { return .none }
+        if entries.count == 1, first.kind == .value, first.isLive { return try value(of: first, in: state) }
         let isCounter = state.has(.count, column)
-        guard let found = state.winner(.value, column) else { return isCounter ? .integer(state.sum(column)) : .none }
-        winner = found
+        guard let winner = state.winner(.value, column) else { return isCounter ? .integer(state.sum(column)) : .none }
         if state.has(.element, column), let written = try connection.elements(of: winner.value) {
             let merged = Set(entries.filter { $0.kind == .element && $0.isLive }.map { $0.value.bytes }).sorted()
             // The application's spelling and order stay, unless concurrent changes were merged.

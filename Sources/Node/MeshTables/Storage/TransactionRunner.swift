@@ -138,19 +138,16 @@ final class TransactionRunner: DatabasePart {
     func sendFills() throws(TablesError) {
         // A peer applies each batch at once, which takes it up to three times as long as it takes to send.
         let batchSize = file.pace.rowCount / 4 + 1
-        var pace = file.pace
-        while catalog.hasUnsentFills {
-            let batchCount = max(1, pace.rowCount / batchSize)
-            _ = try pace.run { () throws(TablesError) in
-                try withSlice { () throws(TablesError) in
-                    for _ in 0..<batchCount {
-                        guard let table = catalog.tables.first(where: { !$0.fills.isEmpty }) else { return }
-                        try store.sendFills(of: table, limit: batchSize)
-                        try batchLog.publish()
-                    }
+        try file.pace.repeating { rowCount throws(TablesError) in
+            guard catalog.hasUnsentFills else { return false }
+            try withSlice { () throws(TablesError) in
+                for _ in 0..<max(1, rowCount / batchSize) {
+                    guard let table = catalog.tables.first(where: { !$0.fills.isEmpty }) else { return }
+                    try store.sendFills(of: table, limit: batchSize)
+                    try batchLog.publish()
                 }
-                return true
             }
+            return true
         }
     }
 
