@@ -2,7 +2,7 @@ import MeshCore
 
 /// Creates and owns the parts of a ``SharedDatabase``, and has no behaviour of its own.
 ///
-/// A part may only use those that are listed before it, so the dependencies have no cycle. `PartOrderTests` checks that.
+/// A part may only use those that are listed before it, so the dependencies have no cycle; see `PartOrderTests`.
 final class DatabaseParts {
     let file: DatabaseFile
     /// The parts that were needed so far.

@@ -105,11 +105,8 @@ final class LongMerge: DatabasePart {
 
     /// Runs a closure that only reads, without the write lock if possible.
     private func read<Result>(_ body: () throws(TablesError) -> Result) throws(TablesError) -> Result {
-        if let result = try runner.withReadTransaction(collects: false, body) {
-            result
-        } else {
-            try runner.withSlice(body)
-        }
+        if let result = try runner.withReadTransaction(collects: false, body) { return result }
+        return try runner.withSlice(body)
     }
 
     /// Returns the rows that must wait for the last slice: visible updates, and children whose parent may be missing.
@@ -162,10 +159,8 @@ final class LongMerge: DatabasePart {
             return (position, nil)
         }
         let bytes = try connection.loggedBytes(found[1])
-        return (
-            position,
-            found[0] == .null ? .snapshot(try bytes.decoding(Snapshot.init)) : .batch(try Batch(stored: bytes))
-        )
+        guard found[0] == .null else { return (position, .batch(try Batch(stored: bytes))) }
+        return (position, .snapshot(try bytes.decoding(Snapshot.init)))
     }
 
     private func complete(_ source: Source, with rest: Changes, freed: [FreedRow], at position: SQLValue)

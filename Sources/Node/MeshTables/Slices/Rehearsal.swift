@@ -23,6 +23,7 @@ struct Rehearsal: PartsUser {
     private let token: SQLValue
     /// When the copy was made, by the database's clock and by that of the notes.
     private let time: (wall: Instant, system: Instant)
+    /// The transaction that runs on the copy.
     private let rehearsed: Transaction = Transaction()
     private var sidecar: Sidecar.Content?
 
