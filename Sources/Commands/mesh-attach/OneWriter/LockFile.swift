@@ -10,12 +10,13 @@ import UsageErrors
 struct LockFile {
     private static let suffix: String = "-mesh-lock"
 
-    private let path: String
+    private let database: String
     private let descriptor: Int32
 
     /// Returns `nil` if another process has the lock.
     init?(beside database: String) throws(UsageError) {
-        path = database + Self.suffix
+        self.database = database
+        let path: String = database + Self.suffix
         descriptor = unsafe open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw UsageError("\(path): \(unsafe String(cString: strerror(errno)))") }
         guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else { return nil }
@@ -33,5 +34,6 @@ struct LockFile {
         _ = unsafe pwrite(descriptor, output.bytes, output.bytes.count, 0)
     }
 
-    func remove() { _ = unsafe unlink(path) }
+    /// Removes the file if its database has no role, because it was refused or is detached.
+    func removeUnlessAttached() { if !RoleFile.exists(beside: database) { _ = unsafe unlink(database + Self.suffix) } }
 }

@@ -77,9 +77,10 @@ struct OneWriterCommand {
     }
 
     private func lock() throws(UsageError) -> LockFile {
-        guard let lock = try LockFile(beside: path), !ControlSocket.isListening(node: options.folder, database: path)
-        else { throw UsageError("\(options.path): another \"mesh attach\" is running for this database") }
-        return lock
+        let lock: LockFile? = try LockFile(beside: path)
+        if let lock, !ControlSocket.isListening(node: options.folder, database: path) { return lock }
+        lock?.removeUnlessAttached()
+        throw UsageError("\(options.path): another \"mesh attach\" is running for this database")
     }
 
     /// Creates a follower's file unless it exists.
@@ -106,11 +107,11 @@ struct OneWriterCommand {
     private func detach() throws {
         try requireFile()
         let lock: LockFile = try lock()
+        defer { lock.removeUnlessAttached() }
         // First, so that no crash leaves a writer's record beside a file that has since lived on its own.
         if RoleFile.exists(beside: path) { try FileManager.default.removeItem(atPath: path + RoleFile.suffix) }
         let store: SQLiteStore = try SQLiteStore(path) { _ in }
         guard try store.setWritable(true) else { throw PageFailure("the database is locked; try again") }
-        lock.remove()
         Console.print("\(options.path) is an ordinary database now; programs must open it again to write")
     }
 
@@ -130,6 +131,7 @@ struct OneWriterCommand {
         let interval: Double = try options.verifyInterval
         if !RoleFile.exists(beside: path) { _ = try firstRole() }
         let lock: LockFile = try lock()
+        defer { lock.removeUnlessAttached() }
         let saved: RoleFile? = try RoleFile.read(beside: path)
         var role: RoleFile = try saved ?? firstRole()
         guard options["--name"] ?? role.name == role.name else {

@@ -91,6 +91,8 @@ struct AttachTests {
             ("a app.db --metrics", 0, "mesh_attach_up 0"),
             ("a other.db --tables notes", 2, "there is no such file"),
             ("a text.db --tables notes", 2, "file is not a database"),
+            ("a text.db --writer --name notes", 2, "not a database"),
+            ("a text.db --detach", 2, "not a database"),
             ("b app.db --tables notes", 2, "there is no node here"),
         ]
         for call in calls {
@@ -100,6 +102,8 @@ struct AttachTests {
             #expect((result.output + result.error).contains(call.reason), "\(result.output)\(result.error)")
         }
         #expect(try database.sharedTables == [])
+        let files = try FileManager.default.contentsOfDirectory(atPath: nodes.folder.path)
+        #expect(files.filter { $0.hasPrefix("text.db") } == ["text.db"])
     }
 
     private func attach(_ name: String, _ nodes: NodeProcesses) throws -> Process {
