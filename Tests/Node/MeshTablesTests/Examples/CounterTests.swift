@@ -87,6 +87,31 @@ import Testing
         #expect(try computers["a"].conflicts == [] && computers["b"].conflicts == [])
     }
 
+    /// A writer's file and its follower's are copies of each other, and have no triggers until they share again.
+    @Test(arguments: [false, true], [(0, 2), (1, 2), (2, 0), (0, -5)])
+    func `An increment in a detached copy counts or is listed`(wasShared: Bool, increments: (a: Int, b: Int)) throws {
+        let computers = try Computers()
+        let tables = [SharedTable("t", counters: ["n"])]
+        try computers.run("a", "CREATE TABLE t (id INTEGER PRIMARY KEY, n INT); INSERT INTO t VALUES (1, 5)")
+        if wasShared {
+            try computers["a"].share(tables)
+            try computers["a"].unshare("t")
+        }
+        try computers.copy("a", over: "b")
+        for (name, increment) in [("a", increments.a), ("b", increments.b)] {
+            try computers.run(name, "UPDATE t SET n = n + \(increment)")
+            try computers[name].share(tables)
+        }
+        try computers.sync()
+        let value = try #require(Int(computers.text("a", "SELECT n FROM t")))
+        try computers.expect("SELECT n FROM t", "\(value)")
+        guard value != 5 + increments.a + increments.b else { return }
+        let listed = try ["a", "b"].flatMap { try computers[$0].conflicts }.compactMap { $0.lost.last }
+        for increment in [increments.a, increments.b] where increment != 0 && value != 5 + increment {
+            #expect(listed.contains(SQLValue(5 + increment)), "\(value) has won, and \(listed) are listed")
+        }
+    }
+
     @Test func `An increment is listed if its row was deleted and inserted again`() throws {
         let computers = try computers()
         try computers.run("a", "DELETE FROM t; INSERT INTO t VALUES ('x', 0, 'old')")
