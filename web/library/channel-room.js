@@ -3,6 +3,7 @@ import { ClosedChannel } from "./closed-channel.js";
 import { mergeContext } from "./conflicts.js";
 import { Emitter } from "./emitter.js";
 import { checkArgument, checkedOptions, MeshError, toError } from "./errors.js";
+import { LAYOUT_VERSION } from "./generations.js";
 import { LOCAL_CHANNEL } from "./keyed-data.js";
 import { importKeyPair, randomBytes } from "./keys.js";
 import { NativeSync } from "./native-sync.js";
@@ -147,6 +148,10 @@ export class ChannelRoom extends Emitter {
                 Math.max(this.#layouts.get(id) ?? 0, +decodeValue(about)?.identities || 0);
             this.#layouts = new Map(tabs.map((tab) => [tab.id, layoutOf(tab)]));
             if (tabs.length === peers.length) mergeContext(host).native.clear();
+            if ([...this.#layouts.values()].some((version) => version < LAYOUT_VERSION)) {
+                mergeContext(host).hasMetOlderTab = true;
+                host.tell("older-tab");
+            }
             this.#reportOlderTabs();
             for (const peer of this.#peers) if (this.#joined.has(peer.id)) this.#joined.set(peer.id, peer);
         });

@@ -69,8 +69,9 @@ export class Register extends Watchable {
                 this.#values = [...defaults, ...edits].map(decodeValue);
                 this.#isPlaceholder = edits.length === 0 && this.#values.at(-1) === null;
                 const index = this.#values.findIndex((value) => isSame(value, former));
-                // Only older tabs and native nodes leave the defaults in place when they write.
-                const isUnseen = index >= 0 || (this.#isDisputed && this.#defaults.length > 0 && values.length > 0);
+                // Only older tabs and native nodes leave the note of a default that they overwrite.
+                const hasStaleNote = this.#defaults.length > defaults.length;
+                const isUnseen = index >= 0 || (this.#isDisputed && hasStaleNote && values.length > 0);
                 if (isUnseen && !isSame(former, this.#values.at(-1)))
                     this.#reportLoss(former, index >= 0 && index < defaults.length);
                 this.#isDisputed = edits.length > 0 && edits.at(-1) !== values.at(-1);

@@ -234,7 +234,10 @@ export function combine(top, lineages, leaders, inputs, isDefault) {
         if (lineage.edit ? isSame(base, edited) : !isWhole) continue;
         entry.fate = isMark(bytes) || (isLeftOut && !isBlank(edited)) ? "lost" : "shown";
         if (isMark(bytes)) continue;
-        const others = lineages.filter((other) => other.edit && other !== lineage).map(({ guess }) => valueOf(guess));
+        // Whoever takes over a default notes it as known, so an edit has nothing of one that is still an input.
+        const others = lineages
+            .filter((other) => other.edit && other !== lineage && !inputs.includes(other.stamp))
+            .map(({ guess }) => valueOf(guess));
         const target = decodeValue(bytes);
         let isLost = false;
         bytes = encodeValue(merge(base, edited, target, () => (isLost = true), others));

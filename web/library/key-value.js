@@ -15,6 +15,7 @@ import { Guess, newStamp, parseKey, rankOf } from "./guesses.js";
 import { losingValues } from "./losses.js";
 import { Reads } from "./recent.js";
 import { Resolver } from "./resolver.js";
+import { notesOfSpentDefaults } from "./spent-defaults.js";
 import { storedWrites } from "./stored-writes.js";
 import { areEqual, checkName, decodeValue, encodeValue, isPlainObject } from "./values.js";
 import { changeTogether, Watchable } from "./watchable.js";
@@ -34,6 +35,7 @@ import { changeTogether, Watchable } from "./watchable.js";
  * @property {import("./host-client.js").HostClient} host
  * @property {string} [channelName]
  * @property {string} scope See `Copier`.
+ * @property {boolean} [hasEnded] Whether another writer has deleted it.
  * @property {string[]} names
  * @property {number} keyLimit In bytes.
  * @property {number} valueLimit Likewise.
@@ -111,6 +113,7 @@ export class KeyValue extends Watchable {
         /** @param {import("./guesses.js").Entry} entry */
         const lose = (entry) => queueMicrotask(() => this.#emitLosses([{ entry, depth: Infinity }]));
         this.#copies = backing && new Copies(this.#resolver, backing, (writes) => this.#applyNow(writes), lose);
+        backing?.host.handle("older-tab", () => this.#noteSpentDefaults());
     }
 
     /** @returns {Readonly<Record<string, Item>>} */
@@ -258,6 +261,15 @@ export class KeyValue extends Watchable {
         }
         this.#reportLosses(this.#show(keys, isChanged));
         this.#copies?.review();
+        if (this.#context?.hasMetOlderTab) this.#noteSpentDefaults();
+    }
+
+    async #noteSpentDefaults() {
+        await this.#backing?.arrival?.();
+        if (!this.#backing || this.#backing.hasEnded) return;
+        const writes = notesOfSpentDefaults(this.#resolver, this.#backing.keyLimit);
+        // A reader cannot, and waits for a writer who does.
+        if (writes.length > 0) await this.#backing.host.track(this.#applyNow(writes)).catch(() => {});
     }
 
     get #context() {

@@ -36,7 +36,8 @@ export function merge(base, edited, target, lose, others = []) {
     if (target === undefined || isSame(base, target)) return edited;
     if (Array.isArray(edited) && Array.isArray(target)) {
         // A value without a base was made from nothing, so it is no edit of another guess's element.
-        const mayBeOrigin = (/** @type {Value} */ other) => base || !edited.some((own) => shareOnlyID(own, other));
+        const areDistinct = base ? areStrangers : shareOnlyID;
+        const mayBeOrigin = (/** @type {Value} */ other) => !edited.some((own) => areDistinct(own, other));
         const origins = others.filter(Array.isArray).flat().filter(mayBeOrigin);
         return mergeArrays(Array.isArray(base) ? base : [], edited, target, lose, origins);
     }
@@ -132,8 +133,22 @@ export function withInput(guessed, target, others, lose) {
  */
 function shareOnlyID(first, second) {
     if (field(first, "id") === undefined || !isSame(first.id, field(second, "id"))) return false;
-    const isText = (/** @type {Value} */ value) => typeof value === "string" && value !== "";
     return Object.entries(first).some(([name, own]) => isText(own) && isText(second[name]) && own !== second[name]);
+}
+
+/**
+ * Whether two such elements have no text in common at all.
+ * @type {(first: Value, second: Value) => boolean}
+ */
+function areStrangers(first, second) {
+    /** @param {string} name */
+    const isShared = (name) => name !== "id" && isText(first[name]) && first[name] === second[name];
+    return shareOnlyID(first, second) && !Object.keys(first).some(isShared);
+}
+
+/** @param {Value} value */
+function isText(value) {
+    return typeof value === "string" && value !== "";
 }
 
 /** @type {typeof mergeArrays} */
@@ -141,8 +156,14 @@ function mergeLists(base, edited, target, lose, others) {
     const result = [...target];
     const [inEdited, inTarget] = [pair(base, edited), pair(base, target)];
     for (const [index, element] of base.entries()) {
+        // Each side has removed the element, and given its id to a new one.
+        const [own, other] = [edited[inEdited[index]], target[inTarget[index]]];
+        if (areStrangers(element, own) && areStrangers(element, other) && areStrangers(own, other)) {
+            delete inEdited[index];
+            continue;
+        }
         const place = inTarget[index] ?? result.length;
-        result[place] = merge(element, edited[inEdited[index]], target[place], lose);
+        result[place] = merge(element, own, other, lose);
     }
     // The order is that of the target.
     if (inEdited.filter(Number.isInteger).some((place, index, all) => place < all[index - 1])) lose();

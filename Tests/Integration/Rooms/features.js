@@ -47,7 +47,7 @@ const STYLES = {
     },
     async react({ library, room, key }, initial) {
         const render = () => library.useSharedState(room, key, initial);
-        const push = (item, [items, set] = render()) => (items.push(item), set([...items]));
+        const push = (make, [items, set] = render()) => (items.push(make(items)), set([...items]));
         return { get: () => render()[0], put: (value) => render()[1](() => value), push };
     },
 };
@@ -56,9 +56,9 @@ const STYLES = {
 const saver = (place) => async (change) => place.put(change(place.isLive ? place.get() : await place.get()));
 
 /** The actions of a page that keeps its items in an array, and saves all of it. */
-const savingActions = (save) => ({
-    add: (item) => save((items) => [...items, item]),
-    edit: ({ name }, note) => save((items) => items.map((item) => (item.name === name ? { name, note } : item))),
+const savingActions = (save, create) => ({
+    add: (item) => save((items) => [...items, create(item, items)]),
+    edit: ({ name }, note) => save((items) => items.map((item) => (item.name === name ? { ...item, note } : item))),
     remove: ({ name }) => save((items) => items.filter((item) => item.name !== name)),
 });
 
@@ -76,18 +76,21 @@ const KINDS = {
     },
 
     async array(page) {
-        const place = await STYLES[page.style](page, copy(page.samples));
+        // Each device counts from 1, so items of different devices can have one id.
+        const nextID = (items) => Math.max(0, ...items.map(({ id }) => id)) + 1;
+        const create = (item, items) => (page.hasIDs ? { id: nextID(items), ...item } : copy(item));
+        const place = await STYLES[page.style](page, page.samples.map((sample) => create(sample, [])));
         const inPlace = {
-            add: (item) => place.get().push(item),
+            add: (item) => place.get().push(create(item, place.get())),
             edit: ({ index }, note) => (place.get()[index].note = note),
         };
         return {
             read: place.get,
-            ...savingActions(saver(place)),
+            ...savingActions(saver(place), create),
             move: ({ index }, to) => saver(place)((items) => moved([...items], index, to)),
             clear: () => place.put([]),
             ...(place.isLive && !page.savesWhole ? inPlace : {}),
-            ...(place.push && !page.savesWhole ? { add: (item) => place.push(item) } : {}),
+            ...(place.push && !page.savesWhole ? { add: (item) => place.push((items) => create(item, items)) } : {}),
         };
     },
 
@@ -193,7 +196,7 @@ const KINDS = {
     },
 };
 
-export function drawFeature(draw, key) {
+export function drawFeature(draw, key, hasOlderTab) {
     const kind = draw.pick([...Object.keys(KINDS), "array", "object", "object"]);
     const hasDefault = ["setting", "array", "board", "object"].includes(kind);
     const style = hasDefault ? draw.pick([...Object.keys(STYLES), "observe", "observe"]) : undefined;
@@ -206,7 +209,10 @@ export function drawFeature(draw, key) {
         savesWhole: draw.below(2) === 0,
         beginsPlain: draw.below(3) === 0,
         blank: draw.pick([null, 0, ""]),
+        hasIDs: kind === "array" && draw.below(2) === 0,
     };
+    // Nothing tells a sample that was simply assigned and then edited from a user's item with the same id.
+    if (choices.hasIDs && (choices.beginsPlain || hasOlderTab)) choices.samples = [];
     const mayBeLazy = ["array", "object"].includes(kind) && draw.below(3) === 0;
     if (mayBeLazy) Object.assign(choices, { mayBeLazy, nesting: "flat", samples: [], savesWhole: true });
     const isOneValue = ["setting", "array", "board"].includes(kind) || ["map", "react"].includes(style);

@@ -37,9 +37,10 @@ class Visits {
     constructor(seed, platform) {
         this.platform = platform;
         this.draw = new Draw(seed);
-        this.features = Array.from({ length: FEATURES }, (_, number) => drawFeature(this.draw, `f${number}`));
+        const hasOlderTab = older && seed % 4 === 0;
+        this.features = Array.from({ length: FEATURES }, (_, at) => drawFeature(this.draw, `f${at}`, hasOlderTab));
         this.intentions = this.features.map((feature) => new Intentions(feature));
-        this.olderNumber = older && seed % 4 === 0 ? this.draw.below(DEVICES) : undefined;
+        this.olderNumber = hasOlderTab ? this.draw.below(DEVICES) : undefined;
     }
 
     async join(device) {

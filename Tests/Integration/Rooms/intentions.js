@@ -58,6 +58,9 @@ export class Intentions {
         if (isOneValue && edits.some((one) => edits.some((other) => compete(one, other)))) return true;
         return edits.some((other) => {
             const isHidden = isHiddenFrom(act, other) || (!act.written[0] && isHiddenFrom(other, act));
+            // An older tab shows a register's latest write, even a default, so it can overwrite its edit unseen.
+            const sawDefault = other.device.isOlder && other.past.has(act) && other.saw.includes(SAMPLE.note);
+            if (kind === "register" && sawDefault) return true;
             if (!areConcurrent(act, other) && !isHidden) return false;
             if (other.verb === "replace" || (other.name === act.name && other.verb !== "move")) return true;
             if (other.verb === "edit" && act.removed.includes(other.name)) return true;
@@ -106,9 +109,7 @@ export class Intentions {
             const knowsSample = act.past.has(this.#acts[0]) && !this.#acts.slice(1).some((other) => other.isBlind);
             // A sample that the first page has simply assigned is unknown as a default, so the next one's is kept.
             const madeDefault = (own) => own !== this.#acts[0] && own.verb === "open" && own.past.size === 0;
-            const hasDefault = [...act.past].some(madeDefault);
-            // An older tab cannot remove the default of a newer one, which it does not show.
-            const isKnown = hasDefault ? !act.device.isOlder : !this.feature.beginsPlain;
+            const isKnown = !this.feature.beginsPlain || [...act.past].some(madeDefault);
             const isBinding = (word) => (knowsSample && isKnown) || !wordsOf([SAMPLE]).includes(word);
             for (const word of act.removed.filter(isBinding))
                 assert.ok(!shown.includes(word), `returned: ${word} was removed`);

@@ -128,6 +128,26 @@ export const tests = {
         assert.deepEqual(conflicts, []);
     },
 
+    async "a new item does not take the place of another device's item with its id"(t) {
+        const { docs, conflicts, meet, observe } = await devices(t);
+        const [hers, his] = await Promise.all(docs.map((doc) => observe(doc.map("app"))));
+        const add = (items = [], title) => [...items, { id: items.length + 1, title }];
+        hers.lazy = add(hers.lazy, "rent");
+        hers.lazy = add(hers.lazy, "tax");
+        await sleep(5);
+        his.lazy ??= [];
+        his.lazy = add(his.lazy, "milk");
+        for (const [state, title] of [[hers, "rent"], [his, "milk"]]) {
+            state.seeded ??= add([], "sample");
+            state.seeded = add([], title);
+        }
+        await meet();
+        const titles = (items) => items.map(({ title }) => title).sort();
+        for (const { lazy, seeded } of [hers, his])
+            assert.deepEqual([titles(lazy), titles(seeded)], [["milk", "rent", "tax"], ["milk", "rent"]]);
+        assert.deepEqual(conflicts, []);
+    },
+
     async "equal items keep their identities, and a deleted map leaves no fragment"(t) {
         const { docs, conflicts, meet } = await devices(t);
         const [hers, his] = docs.map((doc) => doc.list("list"));
