@@ -2,6 +2,7 @@
 import { mergeContext } from "./conflicts.js";
 import { checkArgument } from "./errors.js";
 import { DELETED, LAYOUT_VERSION } from "./generations.js";
+import { FLAG } from "./guesses.js";
 import { isBlank, isSame } from "./merge.js";
 import { Reads } from "./recent.js";
 import { areEqual, decodeValue, digestOf, encodeValue } from "./values.js";
@@ -27,6 +28,8 @@ export class Register extends Watchable {
     #defaults = [];
     /** Whether the latest write is a default that has lost, which older tabs and native nodes show nevertheless. */
     #isDisputed = false;
+    /** Whether an older tab or a native node has overwritten a default, which leaves it among `#defaults`. */
+    #hasStaleNote = false;
     /** Whether the value is only the default `null`. */
     #isPlaceholder = false;
     #placeOfDefaults;
@@ -69,9 +72,8 @@ export class Register extends Watchable {
                 this.#values = [...defaults, ...edits].map(decodeValue);
                 this.#isPlaceholder = edits.length === 0 && this.#values.at(-1) === null;
                 const index = this.#values.findIndex((value) => isSame(value, former));
-                // Only older tabs and native nodes leave the note of a default that they overwrite.
-                const hasStaleNote = this.#defaults.length > defaults.length;
-                const isUnseen = index >= 0 || (this.#isDisputed && hasStaleNote && values.length > 0);
+                this.#hasStaleNote = this.#defaults.length > defaults.length;
+                const isUnseen = index >= 0 || (this.#isDisputed && this.#hasStaleNote && values.length > 0);
                 if (isUnseen && !isSame(former, this.#values.at(-1)))
                     this.#reportLoss(former, index >= 0 && index < defaults.length);
                 this.#isDisputed = edits.length > 0 && edits.at(-1) !== values.at(-1);
@@ -119,7 +121,9 @@ export class Register extends Watchable {
     /** @type {(bytes: Uint8Array | null, isDefault?: boolean) => Promise<void>} */
     async #write(bytes, isDefault) {
         const { stream, path } = this.#placeOfDefaults;
-        const note = isDefault ? [stream, path, "write", bytes] : [stream, [], "clear", path[0]];
+        // A peer that has yet to see that write needs a stale note to report what it has replaced.
+        const noted = isDefault ? bytes : this.#hasStaleNote && bytes && FLAG;
+        const note = noted ? [stream, path, "write", noted] : [stream, [], "clear", path[0]];
         /** @type {unknown[][]} */
         const notes = isDefault || this.#defaults.length > 0 ? [note] : [];
         // A default that several devices have made is no user's input.

@@ -156,14 +156,14 @@ function mergeLists(base, edited, target, lose, others) {
     const result = [...target];
     const [inEdited, inTarget] = [pair(base, edited), pair(base, target)];
     for (const [index, element] of base.entries()) {
-        // Each side has removed the element, and given its id to a new one.
         const [own, other] = [edited[inEdited[index]], target[inTarget[index]]];
-        if (areStrangers(element, own) && areStrangers(element, other) && areStrangers(own, other)) {
-            delete inEdited[index];
-            continue;
-        }
-        const place = inTarget[index] ?? result.length;
-        result[place] = merge(element, own, other, lose);
+        let hasConflict = false;
+        const merged = merge(element, own, other, () => (hasConflict = true));
+        // A side may have removed the element, and given its id to a new one.
+        const isNew = areStrangers(own, other) && [own, other].some((side) => areStrangers(element, side));
+        if (hasConflict && isNew) delete inEdited[index];
+        else result[inTarget[index] ?? result.length] = merged;
+        if (hasConflict && !isNew) lose();
     }
     // The order is that of the target.
     if (inEdited.filter(Number.isInteger).some((place, index, all) => place < all[index - 1])) lose();

@@ -9,7 +9,9 @@ const areConcurrent = (one, other) => one !== other && !one.past.has(other) && !
 
 /** Whether an older tab had received an act but did not show it, so that its own later act is a concurrent one. */
 function isHiddenFrom(act, later) {
-    if (act.device.isOlder || !later.device.isOlder || !later.past.has(act)) return false;
+    if (!later.device.isOlder || !later.past.has(act)) return false;
+    // It shows a register's latest write, so a newcomer's default can hide even its own edit.
+    if (act.device.isOlder) return later.kind === "register" && act.verb === "edit" && later.saw.includes(SAMPLE.note);
     const isMissing = (word) => !later.saw.includes(word) && ![...later.past].some((any) => any.removed.includes(word));
     return act.written.some(isMissing) || act.removed.some((word) => later.saw.includes(word));
 }
@@ -29,7 +31,7 @@ export class Intentions {
     /** `act` has a `verb`, the `name` of its item, and the words that it `saw`, has `written` and has `removed`. */
     note(device, act) {
         const past = new Set(this.#acts.filter((earlier) => device.known.has(earlier)));
-        this.#acts.push({ saw: [], written: [], removed: [], ...act, past, device });
+        this.#acts.push({ saw: [], written: [], removed: [], ...act, past, device, kind: this.feature.kind });
         device.known.add(this.#acts.at(-1));
     }
 
@@ -58,9 +60,6 @@ export class Intentions {
         if (isOneValue && edits.some((one) => edits.some((other) => compete(one, other)))) return true;
         return edits.some((other) => {
             const isHidden = isHiddenFrom(act, other) || (!act.written[0] && isHiddenFrom(other, act));
-            // An older tab shows a register's latest write, even a default, so it can overwrite its edit unseen.
-            const sawDefault = other.device.isOlder && other.past.has(act) && other.saw.includes(SAMPLE.note);
-            if (kind === "register" && sawDefault) return true;
             if (!areConcurrent(act, other) && !isHidden) return false;
             if (other.verb === "replace" || (other.name === act.name && other.verb !== "move")) return true;
             if (other.verb === "edit" && act.removed.includes(other.name)) return true;
