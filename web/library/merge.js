@@ -157,13 +157,10 @@ function mergeLists(base, edited, target, lose, others) {
     const [inEdited, inTarget] = [pair(base, edited), pair(base, target)];
     for (const [index, element] of base.entries()) {
         const [own, other] = [edited[inEdited[index]], target[inTarget[index]]];
-        let hasConflict = false;
-        const merged = merge(element, own, other, () => (hasConflict = true));
-        // A side may have removed the element, and given its id to a new one.
-        const isNew = areStrangers(own, other) && [own, other].some((side) => areStrangers(element, side));
-        if (hasConflict && isNew) delete inEdited[index];
-        else result[inTarget[index] ?? result.length] = merged;
-        if (hasConflict && !isNew) lose();
+        // A side may have removed the element and given its id to a new one, which must not get the other's changes.
+        const mayBeNew = areStrangers(own, other) && [own, other].some((side) => areStrangers(element, side));
+        if (mayBeNew && !isSame(element, own) && !isSame(element, other)) delete inEdited[index];
+        else result[inTarget[index] ?? result.length] = merge(element, own, other, lose);
     }
     // The order is that of the target.
     if (inEdited.filter(Number.isInteger).some((place, index, all) => place < all[index - 1])) lose();

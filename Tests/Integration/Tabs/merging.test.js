@@ -140,11 +140,16 @@ export const tests = {
         for (const [state, title] of [[hers, "rent"], [his, "milk"]]) {
             state.seeded ??= add([], "sample");
             state.seeded = add([], title);
+            state.ticked ??= add([], "sample");
         }
+        hers.ticked = add([], "rent");
+        his.ticked[0].done = true;
         await meet();
         const titles = (items) => items.map(({ title }) => title).sort();
         for (const { lazy, seeded } of [hers, his])
             assert.deepEqual([titles(lazy), titles(seeded)], [["milk", "rent", "tax"], ["milk", "rent"]]);
+        assert.deepEqual(titles(hers.ticked.filter(({ done }) => done)), ["sample"]);
+        assert.deepEqual(titles(his.ticked), ["rent", "sample"]);
         assert.deepEqual(conflicts, []);
     },
 
