@@ -42,7 +42,15 @@ enum SyncSubcommand {
         let query: String = parameters.isEmpty ? "" : "?" + parameters.joined(separator: "&")
         var client = try await folder.connect()
         if !query.isEmpty { try client.requireCheckedParameters() }
-        let report = try JSON(parsing: client.expect("POST", "/sync" + query))
+        let answer = try client.request("POST", "/sync" + query)
+        guard answer.status == 200 else {
+            // The node stops waiting before it syncs, because it may have no leader otherwise.
+            if [503, 504].contains(answer.status), let names = arguments.value("--without") {
+                Terminal.error("mesh: warning: \(folder.path) no longer waits for \(names), although the sync fails")
+            }
+            throw UsageError(ControlClient.reason(answer))
+        }
+        let report = try JSON(parsing: answer.body)
         let isSettled = report["settled"]?.bool == true
         let peers = report["peers"]?.strings ?? report["peer"]?.string.map { [$0] } ?? []
         func count(_ value: JSON?) -> String { value?.literal ?? "0" }
