@@ -89,7 +89,8 @@ extension Replica {
     ///
     /// - Returns: `nil` if this is the writer, and its own file is in doubt.
     package mutating func verify(at now: Instant) throws(Store.Failure) -> UInt64? {
-        if try !rescan(at: now), record.isWriter { return nil }
+        try rescan(at: now)
+        if exchange(&hasUntoldChange, with: false), record.isWriter { return nil }
         let question: UInt64 = store.randomNumber()
         if record.isWriter { questions.own = question } else { ask(question) }
         return question

@@ -35,6 +35,9 @@ package struct Replica<Store: ReplicaStore> {
     /// Whether a follower's file has changed without a commit, and is not repaired yet.
     package internal(set) var isDamaged: Bool = false
 
+    /// Whether a writer's file has changed without a commit, and no verification has said so yet.
+    var hasUntoldChange: Bool = false
+
     private(set) var table: PageTable = PageTable()
     var uploads: SortedMap<UInt64, Upload> = SortedMap()
     var download: Download?
@@ -58,7 +61,12 @@ package struct Replica<Store: ReplicaStore> {
         if let changes = try self.store.readChanges(rescanning: true) { table.apply(changes, at: now) }
         // Without the stamp, the file may have been set back. With it, the record may have been set back too, which only
         // a follower can tell, by a lineage that this writer does not know.
-        let isContinued: Bool = record.stamp == 0 ? false : try store.hasStamp(record.stamp)
+        var isContinued: Bool = record.stamp == 0 ? false : try store.hasStamp(record.stamp)
+        // Damage keeps the stamp, as commits do.
+        if isContinued, try !store.isSound() {
+            (isContinued, hasUntoldChange) = (false, true)
+            notices.append(.changedWithoutCommit)
+        }
         try change { record in
             if record.isWriter { record.setLineage(store.randomNumber(), continuing: isContinued) }
             record.stamp = 0
@@ -69,8 +77,10 @@ package struct Replica<Store: ReplicaStore> {
     /// Marks a writer's file, so that the next start can tell later commits from an earlier file in its place.
     ///
     /// No other step may follow. Returns `false` while an application has the write lock.
-    package mutating func stop() throws(Store.Failure) -> Bool {
+    package mutating func stop(at now: Instant) throws(Store.Failure) -> Bool {
         guard record.isWriter else { return true }
+        // The stamp vouches for every page.
+        try rescan(at: now)
         guard let stamp = try store.stamp() else { return false }
         try change { $0.stamp = stamp }
         return true
@@ -149,18 +159,24 @@ package struct Replica<Store: ReplicaStore> {
     // MARK: - The file and the record
 
     mutating func refresh(at now: Instant) throws(Store.Failure) {
+        // Before the next commit, whose pages would hide what was overwritten.
+        if try store.wasTouched() { try compareSnapshot(at: now) }
         if let changes = try store.readChanges(rescanning: false) { table.apply(changes, at: now) }
     }
 
-    /// Reads the whole file again, and returns whether it has only changed by commits.
-    ///
-    /// Otherwise it is damaged or was overwritten. A follower then fetches the pages again. A writer begins a new
-    /// branch, so that its followers keep what they have.
-    @discardableResult
-    package mutating func rescan(at now: Instant) throws(Store.Failure) -> Bool {
+    /// Reads the whole file again, to find what has changed without a commit.
+    package mutating func rescan(at now: Instant) throws(Store.Failure) {
         try refresh(at: now)
-        guard let changes = try store.readChanges(rescanning: true) else { return true }
-        guard table.checksum(with: changes.pages, pageCount: changes.pageCount) != checksum else { return true }
+        try compareSnapshot(at: now)
+    }
+
+    /// A file that differs from its hashes is damaged or was overwritten.
+    ///
+    /// A follower then fetches the pages again. A writer begins a new branch, so that its followers keep a copy.
+    private mutating func compareSnapshot(at now: Instant) throws(Store.Failure) {
+        guard let changes = try store.readChanges(rescanning: true),
+            table.checksum(with: changes.pages, pageCount: changes.pageCount) != checksum
+        else { return }
         if record.isWriter {
             let (branch, base): (UInt64, UInt64) = (store.randomNumber(), checksum)
             try change { record in
@@ -168,10 +184,9 @@ package struct Replica<Store: ReplicaStore> {
                 record.setLineage(branch)
             }
         }
-        (table, isDamaged) = (PageTable(), !record.isWriter)
+        (table, isDamaged, hasUntoldChange) = (PageTable(), !record.isWriter, record.isWriter)
         table.apply(changes, at: now)
         notices.append(.changedWithoutCommit)
-        return false
     }
 
     /// Changes the record, unless it cannot be saved.

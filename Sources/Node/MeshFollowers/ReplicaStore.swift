@@ -15,6 +15,10 @@ package protocol ReplicaStore {
     ///
     /// - Parameter rescanning: Returns all pages of the present snapshot instead.
     mutating func readChanges(rescanning: Bool) throws(Failure) -> PageChanges?
+    /// Whether something other than SQLite may have written to the file since the last call.
+    mutating func wasTouched() throws(Failure) -> Bool
+    /// Whether the structure of the file is known to be sound.
+    func isSound() throws(Failure) -> Bool
     /// Allows or forbids all writes of applications, durably. Returns `false` while one has the write lock.
     mutating func setWritable(_ isWritable: Bool) throws(Failure) -> Bool
     /// Writes a new random number into the file, durably and outside its checksum. Returns `nil` while it is locked.

@@ -19,6 +19,13 @@ package struct FileIdentity: Sendable {
         self.init(inode: UInt64(status.st_ino), creationTime: created == changed ? 0 : created)
     }
 
+    /// Returns when a file was last written, in nanoseconds.
+    static func modificationTime(of path: String) throws(PageFailure) -> Int64 {
+        var status: stat = stat()
+        guard unsafe fstatat(AT_FDCWD, path, &status, 0) == 0 else { throw PageFailure(errnoAt: path) }
+        return Int64(status.st_mtim.tv_sec) &* 1_000_000_000 &+ Int64(status.st_mtim.tv_nsec)
+    }
+
     package func isSameFile(as other: FileIdentity) -> Bool {
         inode == other.inode && (creationTime == other.creationTime || creationTime == 0 || other.creationTime == 0)
     }

@@ -38,6 +38,7 @@ import MeshCore
     }
 
     static let writeLock: Range<Int32> = 0..<1
+    static let checkpointLock: Range<Int32> = 1..<2
     /// The locks of the readers that use the log.
     private static let readLocks: Range<Int32> = 4..<8
     private static let regionSize: Int = 32_768

@@ -1,6 +1,6 @@
 import CSQLite
 
-/// A connection that is used for its locks and its open files, and never reads a table.
+/// A connection that is used for its locks, its open files and a check, and never writes to a table.
 @safe final class PageConnection {
     /// How long to wait for a lock while the file is opened or recovered, in milliseconds; a common busy timeout.
     private static let timeout: Int32 = 5_000
@@ -25,6 +25,16 @@ import CSQLite
         else { throw PageFailure(unsafe String(cString: sqlite3_errmsg(handle))) }
         guard status == SQLITE_ROW, let text = unsafe sqlite3_column_text(statement, 0) else { return nil }
         return unsafe String(cString: text)
+    }
+
+    /// Whether SQLite has read all pages of the tables and indices, and has found their structure sound.
+    func passesQuickCheck() -> Bool {
+        // The check compares no keys, but needs the application's collations to exist.
+        unsafe sqlite3_collation_needed(handle, nil) { _, handle, encoding, name in
+            unsafe sqlite3_create_collation(handle, name, encoding, nil) { _, _, _, _, _ in 0 }
+        }
+        _ = try? run("PRAGMA ignore_check_constraints = ON")
+        return (try? run("PRAGMA quick_check(1)")) == "ok"
     }
 
     /// Begins a read transaction, without the need to parse the schema.

@@ -25,6 +25,10 @@ final class PageFile {
     private var snapshot: (header: LogIndex.Header, backfillCount: Int)?
     /// The latest frame of each page in the log, if that was not copied when the first snapshot was taken.
     private var frames: [UInt32: Int] = [:]
+    /// The frames that the log has had before its resets, up to the snapshot.
+    private var formerFrameCount: Int = 0
+    /// When the database was last written, and the ``copiedCount`` at that time.
+    private var lastWrite: (time: Int64, copiedCount: Int)?
 
     /// Opens or creates a database, and puts it into WAL mode.
     ///
@@ -54,6 +58,29 @@ final class PageFile {
             failure.isFinal = true
             throw failure
         }
+    }
+
+    /// Whether the database has been written since the last call, although no checkpoint has run.
+    func wasTouched() throws(PageFailure) -> Bool {
+        try checkIsInPlace()
+        // In this order, because a checkpoint counts its frames after it has written them.
+        guard let count = copiedCount else { return false }
+        let time: Int64 = try FileIdentity.modificationTime(of: files[0].path)
+        guard let last = lastWrite, last.copiedCount == count else {
+            lastWrite = (time, count)
+            return false
+        }
+        // A checkpoint that is still running has the lock.
+        guard time != last.time, index.database.lock(LogIndex.checkpointLock) else { return false }
+        defer { index.database.unlock(LogIndex.checkpointLock) }
+        lastWrite?.time = time
+        return copiedCount == count
+    }
+
+    /// The frames that checkpoints have copied, also before the resets of the log; `nil` while a writer commits.
+    private var copiedCount: Int? {
+        guard let header = index.header, let seen = snapshot?.header else { return nil }
+        return formerFrameCount + (header.salt == seen.salt ? 0 : seen.frameCount) + index.backfillCount
     }
 
     /// Moves the snapshot to the latest commit, unless the header keeps changing while it is read.
@@ -87,6 +114,7 @@ final class PageFile {
             // Only a recovery from a damaged log has fewer frames with the same salt.
             if former.salt == header.salt { changed = nil }
             (known, frames) = (0, [:])
+            formerFrameCount += former.frameCount
         }
         for frame in stride(from: known + 1, through: header.frameCount, by: 1) {
             let page: UInt32 = try index.page(in: frame)

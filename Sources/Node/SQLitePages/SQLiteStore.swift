@@ -66,6 +66,10 @@ package final class SQLiteStore: ReplicaStore {
             pageSize: file.pageSize, pageCount: file.pageCount, pages: pages, changesSchema: changesSchema)
     }
 
+    package func wasTouched() throws(PageFailure) -> Bool { try file.wasTouched() }
+
+    package func isSound() throws(PageFailure) -> Bool { try PageConnection(path).passesQuickCheck() }
+
     package func setWritable(_ isWritable: Bool) throws(PageFailure) -> Bool {
         try changeFirstPage { $0[Page.writeVersion] = isWritable ? Page.versions.writable : Page.versions.readOnly }
     }

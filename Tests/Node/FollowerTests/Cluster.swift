@@ -33,8 +33,26 @@ final class Cluster {
             #expect(unsafe pwrite(file, "damaged", 7, lseek(file, -7, SEEK_END)) == 7)
         }
 
+        /// Gives the first table's root page a type that SQLite does not know.
+        func damageStructure() throws {
+            let application = Application(path)
+            try application.run("PRAGMA wal_checkpoint(TRUNCATE)")
+            let sizes = try application.run("PRAGMA page_size; SELECT rootpage FROM sqlite_schema LIMIT 1").compactMap {
+                Int($0)
+            }
+            #expect(unsafe pwrite(open(path, O_WRONLY), "X", 1, sizes[0] * (sizes[1] - 1)) == 1)
+        }
+
+        /// Overwrites the file in place while the replica runs; all its pages must be in the file.
+        func overwrite(with backup: String) throws {
+            // The time of a file advances in ticks of up to 10 ms.
+            usleep(20_000)
+            let bytes = [UInt8](try Data(contentsOf: URL(fileURLWithPath: backup)))
+            #expect(unsafe pwrite(open(path, O_WRONLY | O_TRUNC), bytes, bytes.count, 0) == bytes.count)
+        }
+
         func stop(cleanly: Bool) throws {
-            if cleanly { #expect(try replica?.stop() != false) }
+            if cleanly { #expect(try replica?.stop(at: .zero) != false) }
             replica = nil
         }
 

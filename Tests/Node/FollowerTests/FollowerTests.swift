@@ -111,6 +111,36 @@ struct FollowerTests {
         #expect(try follower.keptCopies.map(notes) == [["first"]])
     }
 
+    @Test("The followers keep their contents if a backup is copied over the running writer", arguments: [true, false])
+    func overwrittenWriter(commits: Bool) throws {
+        let backup = cluster.folder + "/backup"
+        try cluster.settle()
+        for isBackup in [true, false] {
+            if !isBackup { try Application(writer.path).run("INSERT INTO notes VALUES ('second')") }
+            try cluster.settle()
+            try writer.stop(cleanly: true)
+            try Application(writer.path).run("PRAGMA wal_checkpoint(TRUNCATE)")
+            if isBackup { try FileManager.default.copyItem(atPath: writer.path, toPath: backup) }
+            try cluster.settle()
+        }
+        try writer.overwrite(with: backup)
+        if commits { try Application(writer.path).run("INSERT INTO notes VALUES ('third')") }
+        try cluster.step()
+        try writer.stop(cleanly: true)
+        try cluster.settle()
+        #expect(try follower.keptCopies.map(notes) == [["first", "second"]])
+    }
+
+    @Test("The followers keep their contents if the writer's file is damaged while it is stopped")
+    func damagedWhileStopped() throws {
+        try cluster.settle()
+        try writer.stop(cleanly: true)
+        try writer.damageStructure()
+        try cluster.settle()
+        #expect(try writer.replica?.verify(at: cluster.now) == nil)
+        #expect(try follower.keptCopies.map(notes) == [["first"]])
+    }
+
     @Test("A replica stops if its log is deleted, after which applications would write to another one")
     func deletedLog() throws {
         try cluster.settle()

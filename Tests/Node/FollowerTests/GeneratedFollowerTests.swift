@@ -35,6 +35,7 @@ private final class History {
     private var backups: [(path: String, of: Cluster.Machine, record: RoleRecord?)] = []
     /// The hashes of all contents that a writer has committed.
     private var states: Set<Int> = [[String]().hashValue]
+    private var damagedCopies: [String] = []
     private var commitCount = 0
     private var tableCount = 0
 
@@ -84,7 +85,28 @@ private final class History {
         try cluster.settle()
         let writer = try #require(cluster.machines.first { $0.saved.isWriter })
         let own = backups.filter { $0.of === writer }
-        switch cluster.draw(5) {
+        switch cluster.draw(8) {
+        case 5:
+            // The writer's file is damaged while it is stopped, and then restored from a backup.
+            guard let backup = own.last else { break }
+            try writer.stop(cleanly: true)
+            for machine in cluster.machines { machine.reader = nil }
+            try writer.damageStructure()
+            try cluster.settle()
+            for machine in cluster.machines { machine.reader = nil }
+            try writer.stop(cleanly: true)
+            try writer.restore(backup.path)
+            let former = cluster.machines.flatMap(\.keptCopies)
+            try cluster.settle()
+            damagedCopies += cluster.machines.flatMap(\.keptCopies).filter { !former.contains($0) }
+        case 6, 7:
+            guard let backup = own.last(where: { $0.record != nil }) else { break }
+            try writer.stop(cleanly: true)
+            writer.reader = nil
+            try Application(writer.path).run("PRAGMA wal_checkpoint(TRUNCATE)")
+            try cluster.settle()
+            try writer.overwrite(with: backup.path)
+            if cluster.draw(2) == 0 { try writer.stop(cleanly: true) } else { _ = try write(on: writer) }
         case 0 where machine !== writer:
             try machine.damage()
             writer.isCutOff = forces && cluster.draw(2) == 0
@@ -185,6 +207,8 @@ private final class History {
         #expect(!notices.contains(.damagedTransfer))
         var numbers: Set<String> = []
         for path in [cluster.machines[0].path] + (forces || hasAccidents ? copies : []) {
+            // A follower also keeps the damaged contents that it has had from the writer.
+            if damagedCopies.contains(path) { continue }
             #expect(try Application(path).run("PRAGMA integrity_check") == ["ok"])
             numbers.formUnion(try Application(path).run("SELECT number FROM commits"))
         }

@@ -79,7 +79,10 @@ final class ReplicaLoop {
     private func stop() {
         let deadline: Instant = SystemClock.now.elapsed + Self.stopTimeout
         var isStamped: Bool?
-        repeat { isStamped = try? replica.stop() } while isStamped == false && SystemClock.now.elapsed < deadline
+        repeat {
+            isStamped = try? replica.stop(at: SystemClock.now.elapsed)
+        } while isStamped == false && SystemClock.now.elapsed < deadline
+        for notice in replica.notices { Console.print(text(of: notice)) }
         guard isStamped != true else { return }
         Console.print("this file cannot be written, so the followers may keep a copy after the next start")
     }
