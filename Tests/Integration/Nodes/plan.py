@@ -56,6 +56,8 @@ def generate(seed: int, has_old: bool = False) -> Plan:
         theme = excuse if number % 3 == 2 else reuse
     if is_strain and not has_old and random.Random(f"slip {number}").random() < 0.06:
         theme = misspelling if number % 3 == 0 else silence
+    if is_strain and not has_old and random.Random(f"election {number}").random() < 0.04:
+        theme = election
     is_bft = not is_strain and theme not in (crowd, haste, ambush, chore) and rng.random() < 0.18
     size = rng.choices([3, 4, 5, rng.randint(6, 8)], [75 * (theme is not haste), 11, 10, 4 * (theme is mixed)])[0]
     size = rng.randint(9, 14) if theme is crowd else min(max(size, 4), 7) if is_bft else size
@@ -259,6 +261,13 @@ def sprint(rng: random.Random, plan: Plan) -> list[Step]:
     """The same operator with so little data that a refill takes less time than a change of the voters."""
     keep_kinds(plan, "store", "dht")
     return careful_steps(rng, "count-copies", "replace-all-disks")
+
+
+def election(rng: random.Random, plan: Plan) -> list[Step]:
+    """All nodes restart, and the followers freeze at the moment of the election."""
+    keep_kinds(plan, "store")
+    add_bulk(rng, plan, ["store"])
+    return careful_steps(rng, "load", "elect-unheard")
 
 
 def reuse(rng: random.Random, plan: Plan) -> list[Step]:

@@ -10,7 +10,7 @@ import membership
 from chores import count_copies, rest
 from cluster import Node, Stuck
 from stalls import frozen, stalling
-from waiting import HASTY, PROBING, insist, unhealthy, unready, unready_alone, unsynced, wait
+from waiting import HASTY, INSTANT, PROBING, insist, unhealthy, unready, unready_alone, unsynced, wait
 from wire import ask, now, position, record
 
 if TYPE_CHECKING:
@@ -151,6 +151,25 @@ def lose_node(operator: "Operator") -> None:
     if may_lose(operator, node, "node"):
         operator.give_up(node, "lose")
         insist(cluster, lambda: "" if membership.join(cluster, operator.rng) else "no node can join")
+
+
+def elect_unheard(operator: "Operator") -> None:
+    """After a restart of all nodes, the first leader's peers fall silent before they have acknowledged its entry."""
+    cluster = operator.cluster
+    rest(operator)
+    since = position()
+    cluster.stop(cluster.members, kills=operator.rng.random() < 0.5)
+    cluster.start(cluster.members)
+    leaders: list[Node] = []
+
+    def leaderless() -> str:
+        leaders.extend(node for node in cluster.members if cluster.observe(node) and node.status["leader"] == node.id)
+        return "" if leaders else "no leader"
+
+    insist(cluster, leaderless, INSTANT)
+    with frozen([node for node in cluster.members if node is not leaders[0]]):
+        if not wait(cluster, partial(unready_alone, cluster, leaders[0]), 5, PROBING):
+            operator.clients.bulk.count(leaders[0], "/health", since)
 
 
 def roll_back_unheard(operator: "Operator") -> None:

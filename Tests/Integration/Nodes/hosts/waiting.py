@@ -13,6 +13,7 @@ RELAXED = (0.5, 4)
 EAGER = (0.15, 4)
 PROBING = (0.15, 0.4)
 HASTY = (0.02, 0.05)
+INSTANT = (0.005, 0.005)
 
 
 def wait(cluster: Cluster, obstacle: Callable[[], str], patience: float = 0, pauses: Pauses = EAGER) -> str:
