@@ -28,8 +28,8 @@ export class Register extends Watchable {
     #defaults = [];
     /** Whether the latest write is a default that has lost, which older tabs and native nodes show nevertheless. */
     #isDisputed = false;
-    /** Whether an older tab or a native node has overwritten a default, which leaves it among `#defaults`. */
-    #hasStaleNote = false;
+    /** How many of `#defaults` are among the values, and how many an older tab or a native node has overwritten. */
+    #notes = { live: 0, stale: 0 };
     /** Whether the value is only the default `null`. */
     #isPlaceholder = false;
     #placeOfDefaults;
@@ -72,8 +72,10 @@ export class Register extends Watchable {
                 this.#values = [...defaults, ...edits].map(decodeValue);
                 this.#isPlaceholder = edits.length === 0 && this.#values.at(-1) === null;
                 const index = this.#values.findIndex((value) => isSame(value, former));
-                this.#hasStaleNote = this.#defaults.length > defaults.length;
-                const isUnseen = index >= 0 || (this.#isDisputed && this.#hasStaleNote && values.length > 0);
+                const before = this.#notes;
+                const notes = (this.#notes = { live: defaults.length, stale: this.#defaults.length - defaults.length });
+                const isOverwritten = notes.stale > before.stale || (notes.stale > 0 && notes.live < before.live);
+                const isUnseen = index >= 0 || (this.#isDisputed && isOverwritten && values.length > 0);
                 if (isUnseen && !isSame(former, this.#values.at(-1)))
                     this.#reportLoss(former, index >= 0 && index < defaults.length);
                 this.#isDisputed = edits.length > 0 && edits.at(-1) !== values.at(-1);
@@ -122,7 +124,7 @@ export class Register extends Watchable {
     async #write(bytes, isDefault) {
         const { stream, path } = this.#placeOfDefaults;
         // A peer that has yet to see that write needs a stale note to report what it has replaced.
-        const noted = isDefault ? bytes : this.#hasStaleNote && bytes && FLAG;
+        const noted = isDefault ? bytes : this.#notes.stale > 0 && !this.#isDisputed && bytes && FLAG;
         const note = noted ? [stream, path, "write", noted] : [stream, [], "clear", path[0]];
         /** @type {unknown[][]} */
         const notes = isDefault || this.#defaults.length > 0 ? [note] : [];
