@@ -15,7 +15,7 @@ package protocol ReplicaStore {
     ///
     /// - Parameter rescanning: Returns all pages of the present snapshot instead.
     mutating func readChanges(rescanning: Bool) throws(Failure) -> PageChanges?
-    /// Whether something other than SQLite may have written to the file since the last call.
+    /// Whether something other than SQLite may have written to the file since the last rescan.
     mutating func wasTouched() throws(Failure) -> Bool
     /// Whether the structure of the file is known to be sound.
     func isSound() throws(Failure) -> Bool

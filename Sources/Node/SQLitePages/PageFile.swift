@@ -108,6 +108,12 @@ final class PageFile {
         return false
     }
 
+    /// Counts all pages as changed, and reads their number again, which is another if the file was overwritten.
+    func forgetPages() throws(PageFailure) {
+        if let snapshot { try notePageCount(in: snapshot.header) }
+        changed = nil
+    }
+
     private func noteFrames(upTo header: LogIndex.Header, backfillCount: Int) throws(PageFailure) {
         var known: Int = snapshot?.header.frameCount ?? backfillCount
         if let former = snapshot?.header, former.salt != header.salt || former.frameCount > header.frameCount {

@@ -19,6 +19,7 @@ package final class SQLiteStore: ReplicaStore {
     private var opened: PageFile?
     private var schemaCookie: UInt32?
     private var reportedPageCount: Int = 0
+    private var isTouched: Bool = false
     package private(set) var isWritable: Bool = false
 
     /// Opens or creates a database, and puts it into WAL mode.
@@ -45,7 +46,7 @@ package final class SQLiteStore: ReplicaStore {
         let file: PageFile = try file
         try file.checkIsInPlace()
         if rescanning {
-            file.changed = nil
+            try file.forgetPages()
         } else {
             try file.advance()
             // A full disk must not keep the commits from the followers.
@@ -61,12 +62,15 @@ package final class SQLiteStore: ReplicaStore {
         let cookie: UInt32 = first.word(at: Page.schemaCookie)
         let changesSchema: Bool = exchange(&schemaCookie, with: cookie) != cookie || file.changed == nil
         isWritable = first[Page.writeVersion] <= Page.versions.writable
-        (file.changed, reportedPageCount) = ([], file.pageCount)
+        (file.changed, reportedPageCount, isTouched) = ([], file.pageCount, isTouched && !rescanning)
         return PageChanges(
             pageSize: file.pageSize, pageCount: file.pageCount, pages: pages, changesSchema: changesSchema)
     }
 
-    package func wasTouched() throws(PageFailure) -> Bool { try file.wasTouched() }
+    package func wasTouched() throws(PageFailure) -> Bool {
+        if try file.wasTouched() { isTouched = true }
+        return isTouched
+    }
 
     package func isSound() throws(PageFailure) -> Bool { try PageConnection(path).passesQuickCheck() }
 
