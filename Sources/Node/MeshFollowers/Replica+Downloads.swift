@@ -120,7 +120,7 @@ extension Replica {
         }
         try change { record in
             (record.hasOwnChanges, record.hasContents) = (false, true)
-            record.setLineage(transfer.lineage)
+            record.takeLineage(of: transfer)
         }
         if exchange(&syncedAt, with: now) == nil { notices.append(.synced) }
         (nextDownload, isDamaged) = (now, false)

@@ -36,8 +36,9 @@ extension Replica {
         guard let pages = changes?.pages ?? request.summary.map({ table.pages(differingFrom: $0) }) else { return nil }
         let spool: Store.Spool = try store.spool(of: pages)
         let transfer: Transfer = Transfer(
-            checksum: checksum, lineage: record.lineage, pageSize: table.pageSize, pageCount: table.pageCount,
-            byteCount: store.byteCount(of: spool),
+            checksum: checksum, lineage: record.lineage,
+            ancestors: request.lineage == record.lineage ? [] : record.ancestors, pageSize: table.pageSize,
+            pageCount: table.pageCount, byteCount: store.byteCount(of: spool),
             isContinuation: changes != nil || record.descends(from: request.lineage),
             changesSchema: changes?.changesSchema ?? true)
         return Upload(id: request.id, transfer: transfer, spool: spool, usedAt: now)

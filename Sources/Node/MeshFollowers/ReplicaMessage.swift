@@ -6,6 +6,8 @@ package struct Transfer: Equatable, Sendable {
     let checksum: UInt64
     /// See ``RoleRecord/lineage``.
     let lineage: UInt64
+    /// The lineages that it continues, which a successor must know; empty if the follower has that lineage.
+    let ancestors: [UInt64]
     package let pageSize: Int
     package let pageCount: Int
     /// The size of the spool.
@@ -86,6 +88,7 @@ struct ReplicaMessage: Sendable {
         case .chunk(let id, let transfer, let offset, let bytes):
             output.byte(2)
             for value in [id, transfer.checksum, transfer.lineage] { output.fixed64(value) }
+            Self.encode(transfer.ancestors, into: &output)
             for value in [transfer.pageSize, transfer.pageCount, transfer.byteCount] { output.number(value) }
             for flag in [transfer.isContinuation, transfer.changesSchema] { output.flag(flag) }
             output.number(offset)
@@ -137,9 +140,10 @@ extension ReplicaMessage {
         case 2:
             let id: UInt64 = try reader.fixed64()
             let transfer: Transfer = Transfer(
-                checksum: try reader.fixed64(), lineage: try reader.fixed64(), pageSize: try size(&reader),
-                pageCount: try size(&reader),
-                byteCount: try size(&reader), isContinuation: try reader.flag(), changesSchema: try reader.flag())
+                checksum: try reader.fixed64(), lineage: try reader.fixed64(),
+                ancestors: try list(&reader, limit: RoleRecord.ancestorLimit), pageSize: try size(&reader),
+                pageCount: try size(&reader), byteCount: try size(&reader), isContinuation: try reader.flag(),
+                changesSchema: try reader.flag())
             // The sizes that SQLite allows.
             guard (512...65_536).contains(transfer.pageSize), transfer.pageSize.nonzeroBitCount == 1,
                 transfer.pageCount > 0, UInt32(exactly: transfer.pageCount) != nil

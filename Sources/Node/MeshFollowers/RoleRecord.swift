@@ -7,7 +7,7 @@ package import MeshCore
 /// Invariants: ``isWriter`` implies that ``term`` names ``member``, and that ``hasOwnChanges`` is false.
 package struct RoleRecord: Equatable, Sendable {
     /// The most lineages that a writer remembers; a guess at its restarts during a follower's absence.
-    private static var ancestorLimit: Int { 64 }
+    static var ancestorLimit: Int { 64 }
 
     /// A random number that identifies this copy of the database.
     package private(set) var member: UInt64
@@ -19,8 +19,8 @@ package struct RoleRecord: Equatable, Sendable {
     ///
     /// A file loses nothing if it takes later contents of its own lineage.
     package private(set) var lineage: UInt64 = 0
-    /// The lineages that have ended with a stop of this writer, and whose file it has then continued.
-    private var ancestors: [UInt64] = []
+    /// The lineages that have ended with a stop of their writer, which has then continued their file.
+    private(set) var ancestors: [UInt64] = []
     /// The number with which a writer has marked its file when it stopped; 0 while it runs, and after a crash.
     var stamp: UInt32 = 0
     /// Whether the member has begun to write in its term.
@@ -49,6 +49,10 @@ package struct RoleRecord: Equatable, Sendable {
     mutating func setLineage(_ new: UInt64, continuing: Bool = false) {
         guard new != lineage else { return }
         (lineage, ancestors) = (new, continuing ? Array((ancestors + [lineage]).suffix(Self.ancestorLimit)) : [])
+    }
+
+    mutating func takeLineage(of transfer: Transfer) {
+        if transfer.lineage != lineage { (lineage, ancestors) = (transfer.lineage, transfer.ancestors) }
     }
 
     /// Whether the file continues all contents of a lineage.

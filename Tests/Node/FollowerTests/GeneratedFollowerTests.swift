@@ -8,8 +8,10 @@ import Testing
 @Suite("Followers of a generated application")
 struct GeneratedFollowerTests {
     private static let runs = ProcessInfo.processInfo.environment["MESH_FOLLOWER_RUNS"].flatMap { UInt64($0) } ?? 15
+    /// In the last two, a backup of another size overwrites the writer, and a follower misses a restart and a hand-over.
+    private static let seeds = Set(1...runs).union([30, 53]).sorted()
 
-    @Test("A follower always shows a commit, and no commit is lost unkept", arguments: 1...runs)
+    @Test("A follower always shows a commit, and no commit is lost unkept", arguments: seeds)
     func history(seed: UInt64) throws { try History(seed: seed).run() }
 }
 
