@@ -59,8 +59,8 @@ package struct Replica<Store: ReplicaStore> {
         self.store = store
         self.record = record
         if let changes = try self.store.readChanges(rescanning: true) { table.apply(changes, at: now) }
-        // Without the stamp, the file may have been set back. With it, the record may have been set back too, which only
-        // a follower can tell, by a lineage that this writer does not know.
+        // Without the stamp, the file may have been set back. With it, the record may have been set back too, which
+        // only a follower can tell, by a lineage that this writer does not know.
         var isContinued: Bool = record.stamp == 0 ? false : try store.hasStamp(record.stamp)
         // Damage keeps the stamp, as commits do.
         if isContinued, try !store.isSound() {

@@ -8,7 +8,7 @@ import Testing
 @Suite("Followers of a generated application")
 struct GeneratedFollowerTests {
     private static let runs = ProcessInfo.processInfo.environment["MESH_FOLLOWER_RUNS"].flatMap { UInt64($0) } ?? 15
-    /// In the last two, a backup of another size overwrites the writer, and a follower misses a restart and a hand-over.
+    /// In 30 a backup of another size overwrites the writer, and in 53 a follower misses a restart and a hand-over.
     private static let seeds = Set(1...runs).union([30, 53]).sorted()
 
     @Test("A follower always shows a commit, and no commit is lost unkept", arguments: seeds)

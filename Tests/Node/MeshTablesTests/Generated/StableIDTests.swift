@@ -9,6 +9,16 @@ import Testing
 struct StableIDTests {
     private static let runCount = ProcessInfo.processInfo.environment["MESH_TABLE_RUNS"].flatMap { UInt64($0) } ?? 30
 
+    private static func schema(hasSequence: Bool, rows: [String]) -> String {
+        let insertions: [String] = rows.map {
+            "; INSERT INTO t (label) VALUES ('\($0)'); INSERT INTO child VALUES ('\($0)', last_insert_rowid())"
+        }
+        return """
+            CREATE TABLE t (id INTEGER PRIMARY KEY \(hasSequence ? "AUTOINCREMENT" : ""), label TEXT, slot UNIQUE);
+            CREATE TABLE child (label TEXT PRIMARY KEY, parent INT REFERENCES t ON DELETE CASCADE)\(insertions.joined())
+            """
+    }
+
     /// - Parameter hasOldRows: Whether the tables have rows from before the sharing, and count as long.
     @Test(arguments: Set(1...runCount).union([32, 36, 64, 104]).sorted(), [false, true])
     func `An id never comes to name another row, and the rows of each machine keep their order`(
@@ -21,10 +31,6 @@ struct StableIDTests {
         }
         // Without `AUTOINCREMENT`, SQLite itself reuses the ids of deleted rows.
         let deletes = seed % 2 == 0
-        let schema = """
-            CREATE TABLE t (id INTEGER PRIMARY KEY \(deletes ? "AUTOINCREMENT" : ""), label TEXT, slot UNIQUE);
-            CREATE TABLE child (label TEXT PRIMARY KEY, parent INT REFERENCES t ON DELETE CASCADE)
-            """
         let computers = try Computers(seed: seed)
         let names = ["a", "b", "c", "d"].prefix(2 + draw(3))
         var meanings: [String: Substring] = [:]
@@ -33,10 +39,7 @@ struct StableIDTests {
         var story = ""
         for name in names {
             let labels: [String] = hasOldRows ? (0..<draw(5)).map { "old\(name)\($0)" } : []
-            let insertions: [String] = labels.map {
-                "; INSERT INTO t (label) VALUES ('\($0)'); INSERT INTO child VALUES ('\($0)', last_insert_rowid())"
-            }
-            try computers.add(name, schema + insertions.joined(), ["t", "child"])
+            try computers.add(name, Self.schema(hasSequence: deletes, rows: labels), ["t", "child"])
             if hasOldRows { try computers[name].pace.rowCount = 8 }
             live.formUnion(labels)
             inserted[name] = labels
@@ -90,16 +93,21 @@ struct StableIDTests {
             try computers.sync()
             for name in names { try look(at: name) }
         } while computers.text("a", "SELECT slot FROM t WHERE slot") != ""
-        let query = "SELECT t.label FROM t JOIN child ON parent = id AND child.label = t.label ORDER BY 1"
-        try computers.expect(query, live.sorted().joined(separator: " "))
-        try computers.expect("SELECT * FROM t", computers.text("a", "SELECT * FROM t"))
-        let byID = computers.text("a", "SELECT label FROM t ORDER BY id").split(separator: " ").map(String.init)
+        let byID = try labelsByID(in: computers, expecting: live)
         // An old row of a long table moves alone, and a machine must then say so.
         let notices: [String] = try names.flatMap { try computers[$0].takeNotices() }
         if hasOldRows, notices.contains(where: { $0.contains("which changes their order") }) { return }
         for labels in inserted.values {
             #expect(byID.filter(labels.contains) == labels.filter(live.contains), "\(story)")
         }
+    }
+
+    /// Checks that all machines have these rows, each with its child.
+    private func labelsByID(in computers: Computers, expecting live: Set<String>) throws -> [String] {
+        let query = "SELECT t.label FROM t JOIN child ON parent = id AND child.label = t.label ORDER BY 1"
+        try computers.expect(query, live.sorted().joined(separator: " "))
+        try computers.expect("SELECT * FROM t", computers.text("a", "SELECT * FROM t"))
+        return computers.text("a", "SELECT label FROM t ORDER BY id").split(separator: " ").map(String.init)
     }
 
     @Test(arguments: [false, true]) func `The later rows of a machine follow one that gets a new id`(
