@@ -138,6 +138,12 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
     case awaitedMemberUnnamed
     /// A channel that no node has reads as an empty one.
     case unknownChannelReadsEmpty
+    /// A node that starts after its peers is ready before they have copied what only it holds.
+    case readyWithSoleCopy
+    /// A node that has been frozen is ready at once, with the leader and the log of the time before.
+    case readyAfterStall
+    /// A sync that fails does not say that the node has stopped waiting for the members in `--without`.
+    case excuseUnannounced
 
     /// The mutant that is enabled for the whole process.
     package nonisolated(unsafe) static var enabled: RuntimeMutant?

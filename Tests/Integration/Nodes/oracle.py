@@ -279,7 +279,7 @@ class Oracle:
         return found
 
     def check_messages(self) -> list[Violation]:
-        """An unknown name does not look like an empty item, and a node that is not ready says whom it waits for."""
+        """An unknown name does not look like an empty item, and nodes say whom they wait for, or no longer do."""
         found = [
             Violation("silent-typo", f"mesh {' '.join(event['words'])} succeeds without a message")
             for event in self.all("misspelt")
@@ -289,6 +289,10 @@ class Oracle:
             unnamed = [node for node in event["silent"] if not any(node in text for text in event["problems"])]
             if unnamed and not event["is_ready"]:
                 found.append(Violation("unexplained", f"{event['node']} is not ready, and does not name {unnamed}"))
+        for event in self.all("excused"):
+            is_announced = event["status"] == 0 or f"no longer waits for {event['member']}" in event["text"]
+            if event["is_ready"] and not is_announced:
+                found.append(Violation("hidden-effect", f"{event['node']} stops waiting after: {event['text']}"))
         return found
 
     def check_warnings(self) -> list[Violation]:

@@ -58,6 +58,8 @@ def generate(seed: int, has_old: bool = False) -> Plan:
         theme = misspelling if number % 3 == 0 else silence
     if is_strain and not has_old and random.Random(f"election {number}").random() < 0.04:
         theme = election
+    if is_strain and not has_old and random.Random(f"return {number}").random() < 0.09:
+        theme = [comeback, thaw, comeback, pardon][number % 4]
     is_bft = not is_strain and theme not in (crowd, haste, ambush, chore) and rng.random() < 0.18
     size = rng.choices([3, 4, 5, rng.randint(6, 8)], [75 * (theme is not haste), 11, 10, 4 * (theme is mixed)])[0]
     size = rng.randint(9, 14) if theme is crowd else min(max(size, 4), 7) if is_bft else size
@@ -102,7 +104,7 @@ def generate(seed: int, has_old: bool = False) -> Plan:
     steps = theme(rng, plan)
     size = plan["size"]
     # Up to three nodes of this release all join a channel by themselves.
-    plan["joins_channel"] = has_old or theme is not outage or size > 3
+    plan["joins_channel"] = has_old or theme is not comeback and (theme is not outage or size > 3)
     plan["old"] = min(plan["old"], size)
     if "roll-back" in (actions := [step["do"] for step in steps]):
         snapshot = make_step(rng, "snapshot", True, steps[actions.index("roll-back")]["rolling"])
@@ -268,6 +270,29 @@ def election(rng: random.Random, plan: Plan) -> list[Step]:
     keep_kinds(plan, "store")
     add_bulk(rng, plan, ["store"])
     return careful_steps(rng, "load", "elect-unheard")
+
+
+def comeback(rng: random.Random, plan: Plan) -> list[Step]:
+    """One node takes writes alone. All then start in any order, and it loses its disk as soon as all are ready."""
+    kind = rng.choice(["channel", "channel", "gossip"])
+    plan |= {"bulk": {kind: rng.choice([1, BULK[kind]])}, "bulk_size": rng.choice([0, 3000]), "segment": 262144}
+    plan["peer_bandwidth"] = rng.choice([0, 256])
+    keep_kinds(plan, "store")
+    return careful_steps(rng, "write-alone")
+
+
+def thaw(rng: random.Random, plan: Plan) -> list[Step]:
+    """A node is probed at the moment at which it thaws."""
+    keep_kinds(plan, "store")
+    add_bulk(rng, plan, ["store"])
+    return careful_steps(rng, "probe-thawed")
+
+
+def pardon(rng: random.Random, plan: Plan) -> list[Step]:
+    """The operator does without a member, while so many others are silent that the command fails."""
+    keep_kinds(plan, "store", "gossip")
+    plan |= {"size": 5, "timeline": [], "max_peers": 0, "options": []}
+    return careful_steps(rng, "excuse-in-vain")
 
 
 def reuse(rng: random.Random, plan: Plan) -> list[Step]:

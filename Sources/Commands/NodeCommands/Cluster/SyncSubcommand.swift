@@ -44,6 +44,9 @@ enum SyncSubcommand {
         if !query.isEmpty { try client.requireCheckedParameters() }
         let answer = try client.request("POST", "/sync" + query)
         guard answer.status == 200 else {
+            #if MUTANTS
+            if RuntimeMutant.excuseUnannounced.isEnabled { throw UsageError(ControlClient.reason(answer)) }
+            #endif
             // The node stops waiting before it syncs, because it may have no leader otherwise.
             if [503, 504].contains(answer.status), let names = arguments.value("--without") {
                 Terminal.error("mesh: warning: \(folder.path) no longer waits for \(names), although the sync fails")

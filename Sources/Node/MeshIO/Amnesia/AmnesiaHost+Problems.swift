@@ -137,8 +137,8 @@ extension AmnesiaHost {
                 + "folders"
         case .differentVoters:
             "\(loss), and there is no leader to repair it; all voters that it lists "
-                + "are running, but too few are intact, and their logs list different voters. Start the nodes that "
-                + "have joined since; if that does not help, stop all nodes and run \"mesh recover\" on their folders"
+                + "are running, but too few are intact, and their logs list different voters. Start any other "
+                + "member that is down; if there is none, stop all nodes and run \"mesh recover\" on their folders"
         case .otherHistory(let peer):
             "\(loss), and has another history than that of \(peer). If that is a "
                 + "member, this copy is from before a recovery: stop the node, move its folder \"log\" away, and "

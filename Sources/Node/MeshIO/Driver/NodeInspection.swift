@@ -22,8 +22,8 @@ package struct NodeInspection: Sendable {
     let applyTimes: ApplyTimes
     let runsBFT: Bool
     package let bft: Mesh.BFTStatus?
-    /// Whether the node has what its peers held for it when it started; see ``Refill``.
-    package let isRefilled: Bool
+    /// See ``Keeper/passesProbe``.
+    package let isCaughtUp: Bool
     let peersWithSameLog: [NodeID]
 
     package var leader: NodeID? { node.raft?.leader ?? bft?.leader }
@@ -38,7 +38,7 @@ package struct NodeInspection: Sendable {
     }
 
     /// Whether the node can do all of its job.
-    package var isHealthy: Bool { isInCluster && isRefilled && !hasError }
+    package var isHealthy: Bool { isInCluster && isCaughtUp && !hasError }
 
     package var hasError: Bool { problems.contains { $0.severity == .error } }
 

@@ -107,6 +107,7 @@ where Log.Stable == MeshNode.Stable {
         counters.iterations += 1
         var now = SystemClock.now
         if let failure = handler.bft?.failure { throw failure }
+        if let due = driver.nextDeadline, Stall.isShown(byDelay: machineTime(now).elapsed - due) { copies.noteStall() }
         if handler.tracker.pausedAt == nil, try restart.checkLog(&driver, at: now) { didRestart(at: now) }
         takeArrived(at: now)
         checkStanding()
@@ -357,7 +358,7 @@ where Log.Stable == MeshNode.Stable {
             metrics: metrics, peers: peers, revoked: handler.revoked, overview: transport.overview,
             lastSyncs: handler.tracker.lastSyncs,
             applyTimes: handler.applyTimes, runsBFT: handler.bft != nil, bft: handler.bft?.status,
-            isRefilled: copies.isReady,
+            isCaughtUp: copies.passesProbe,
             peersWithSameLog: (restart.amnesiaGuard?.state.peersWithSameLog ?? [])
                 + handler.tracker.members.emptiedFormerMembers)
     }

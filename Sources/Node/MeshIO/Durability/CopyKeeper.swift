@@ -29,6 +29,11 @@ package final class CopyKeeper: Sendable {
         return runner?.read { $0.isReady && $0.knows(lostLogCount: count) } ?? true
     }
 
+    package var passesProbe: Bool {
+        let count: UInt64 = lostLogCount
+        return runner?.read { $0.passesProbe && $0.knows(lostLogCount: count) } ?? true
+    }
+
     package var refilling: [DataKind]? {
         let count: UInt64 = lostLogCount
         return runner?.read { $0.refilling ?? ($0.knows(lostLogCount: count) ? nil : []) }
@@ -67,6 +72,8 @@ package final class CopyKeeper: Sendable {
     package func noteChange() { runner?.update { $0.noteChange() } }
 
     func noteNewReplicas() { runner?.update { $0.noteNewReplicas() } }
+
+    func noteStall() { runner?.update { $0.noteStall() } }
 
     package func excuse(_ peers: [NodeID]) { runner?.update { $0.excuse(peers) } }
 

@@ -3,7 +3,7 @@ import MeshCore
 extension Mesh.Problem.Kind {
     /// The node lacks data that its peers hold for it, and is fetching it.
     static let refilling: Self = Self("refilling")
-    /// The node cannot tell what it lacks, because some members have not answered.
+    /// Some members have not told the node what it lacks, or have not copied what only it has.
     static let waitingForPeers: Self = Self("waiting-for-peers")
     /// Some data has fewer copies than it should.
     static let copiesMissing: Self = Self("copies-missing")
@@ -24,6 +24,15 @@ extension ProblemRegistry {
             clear(.waitingForPeers)
         } else {
             raise(.waitingForPeers, Refill.text(waitingFor: findings.awaited, isCutOff: findings.isCutOff))
+        }
+        if findings.recipients.isEmpty {
+            clear(.waitingForPeers, subject: "copies")
+        } else {
+            let names: String = findings.recipients.map(\.description).joined(separator: ",")
+            raise(
+                .waitingForPeers, subject: "copies",
+                "this node waits for \(CopyCount.list(findings.recipients)) to copy data that no other node has; check "
+                    + "their problems and disks, or do without them: \"mesh sync FOLDER --without \(names)\"")
         }
         for kind in DataKind.allCases {
             if let count = findings.short.first(where: { $0.kind == kind }) {

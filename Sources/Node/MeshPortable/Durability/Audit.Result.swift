@@ -19,6 +19,8 @@ extension Audit {
         private var dependencies: [[Obstacle]] = DataKind.allCases.map { _ in [] }
         /// The holdings with a label that no other node has confirmed, each without the subject among its replicas.
         private var exposed: [Holding] = []
+        /// The connected peers that are to get something which no other node has confirmed, apart from the log.
+        private(set) var recipients: SortedSet<NodeID> = SortedSet()
         private var secretCounts: (announced: Int, listed: Int) = (0, 0)
 
         init(view: ClusterView, startTime: Instant, isThorough: Bool) {
@@ -39,6 +41,9 @@ extension Audit {
             for var holding in count.onlyHereIndices.map({ holdings[$0] }) where !holding.label.isEmpty {
                 holding.replicas.removeAll { $0 == subject }
                 exposed.append(holding)
+            }
+            for index in count.onlyHereIndices where kind != .store && holdings[index].wantedCopies > 1 {
+                for peer in holdings[index].recipients where view.connected.contains(peer) { recipients.insert(peer) }
             }
             secretCounts.announced += inventory.secretCount
             secretCounts.listed += holdings.count { $0.isSecret }

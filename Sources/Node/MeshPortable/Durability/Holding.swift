@@ -14,6 +14,8 @@ package struct Holding: Equatable, Sendable {
     ///
     /// Only these learn the id and the version.
     package var replicas: [NodeID]
+    /// The nodes that are to get a copy without an operator's help; usually the replicas.
+    package var recipients: [NodeID]
     /// The number of copies that the item should have; it exceeds the number of replicas if some have gone.
     package var wantedCopies: Int
     /// Whether this node has the item on its disk; if not, it only knows that some node had it.
@@ -30,6 +32,7 @@ package struct Holding: Equatable, Sendable {
         self.version = version
         self.label = label
         self.replicas = replicas
+        recipients = replicas
         self.wantedCopies = wantedCopies
         self.isHeld = isHeld
     }

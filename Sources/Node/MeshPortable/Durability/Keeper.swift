@@ -16,6 +16,8 @@ package struct Keeper: Procedure {
         package fileprivate(set) var lacking: Refill?
         /// The peers for whose offers the refill has waited for long.
         package fileprivate(set) var awaited: [NodeID] = []
+        /// The peers that have long failed to copy what only this node had at its start.
+        package fileprivate(set) var recipients: [NodeID] = []
         /// Whether the node takes no part in its cluster, so that doing without those peers would not help.
         package fileprivate(set) var isCutOff: Bool = false
         /// The kinds of which the refill has given something up since the last findings.
@@ -43,6 +45,8 @@ package struct Keeper: Procedure {
     private var backoff: Backoff = Backoff()
     private var lackingSince: Instant?
     private var waitingSince: Instant?
+    private var soleCopies: SoleCopies = SoleCopies()
+    private var stall: Stall = Stall()
 
     /// The latest view, with the time at which it was requested.
     private var view: (value: ClusterView, time: Instant)?
@@ -56,6 +60,8 @@ package struct Keeper: Procedure {
     /// Whether the members of a channel have changed since the last audit began.
     private var hasNewReplicas: Bool = false
     private var last: Audit.Result?
+    /// Whether an audit has ended since the node became ready.
+    private var hasReviewed: Bool = false
     /// Each by the raw value of its kind.
     ///
     /// A repair takes an audit or two, and moving a copy to a new replica several.
@@ -71,13 +77,18 @@ package struct Keeper: Procedure {
 
     package var isFinished: Bool { false }
 
-    package var deadline: Instant? {
+    package var deadline: Instant? { [inspectionDeadline, stall.deadline].compactMap { $0 }.min() }
+
+    private var inspectionDeadline: Instant? {
         guard refill != nil, round == nil, inspectionTime == nil else { return nil }
         return hasChanged ? .zero : nextInspection
     }
 
     /// Whether the node has what its peers hold for it.
     package var isReady: Bool { refill?.isReady ?? true }
+
+    /// Whether it is ready, has passed on what only it had at its start, and has caught up after any stall.
+    package var passesProbe: Bool { refill == nil || isReady && soleCopies.areShared && stall.isOver }
 
     /// Whether its answers take account of every loss of the log; see ``ClusterView/lostLogCount``.
     package func knows(lostLogCount: UInt64) -> Bool { refill == nil || view?.value.lostLogCount == lostLogCount }
@@ -106,9 +117,12 @@ package struct Keeper: Procedure {
         hasNewReplicas = true
     }
 
-    /// Lets the current refill do without some peers.
+    package mutating func noteStall() { if refill != nil { stall.note() } }
+
+    /// Lets the node become ready without some peers.
     package mutating func excuse(_ peers: [NodeID]) {
         if refilling != nil { refill?.excuse(peers) }
+        soleCopies.excuse(peers)
         hasChanged = true
     }
 
@@ -140,11 +154,11 @@ package struct Keeper: Procedure {
 
     package mutating func advance(at now: Instant) -> [DataAction] {
         requests = requests.filter { now < $0.deadline && audit(for: $0) == nil }
-        guard inspectionTime == nil, deadline.map({ $0 <= now }) == true || !requests.allSatisfy(hasView) else {
-            return []
-        }
+        let reads: [DataAction] = stall.advance(at: now)
+        let isDue: Bool = inspectionDeadline.map { $0 <= now } == true || !requests.allSatisfy(hasView)
+        guard inspectionTime == nil, isDue else { return reads }
         (inspectionTime, hasChanged) = (now, false)
-        return [.inspect]
+        return reads + [.inspect]
     }
 
     package mutating func handle(_ result: DataResult, of action: DataAction, at now: Instant) -> [DataAction] {
@@ -166,6 +180,9 @@ package struct Keeper: Procedure {
         case (.askForOffer(let peer, _), _) where refilling != nil:
             refill?.receive(result.items, from: peer)
             hasChanged = true
+            return []
+        case (.readStore, _):
+            stall.handle(result, retryingAt: now + Self.busyInterval)
             return []
         case (.ask, _), (.check, _), (.fetch, _):
             return continueRound(at: now) { $0.handle(result, of: action, &$1, at: now) }
@@ -204,14 +221,16 @@ package struct Keeper: Procedure {
 
     private func isAuditDue(in view: ClusterView, at now: Instant) -> Bool {
         guard view.isInCluster, refill?.isReady == true else { return false }
-        guard let last else { return true }
-        let isBusy: Bool = hasNewReplicas || last.view != view || (short + lost).contains { $0.isSuspected }
+        guard let last, hasReviewed else { return true }
+        let isSettling: Bool = hasNewReplicas || !soleCopies.areShared || last.view != view
+        let isBusy: Bool = isSettling || (short + lost).contains { $0.isSuspected }
         let quiet: Interval = Self.quietInterval + Self.quietCost * Int64(last.itemCount)
         return now - last.endTime >= (isBusy ? Self.pause(after: last) : quiet)
     }
 
     private mutating func review(_ audit: Audit.Result) -> [DataAction] {
         last = audit
+        hasReviewed = refill?.isReady == true
         // A node that is cut off, refilling or leaving has no sound idea of what should be where.
         guard audit.view.isInCluster, refill?.isReady == true, view?.value.isDeparting == false else { return [] }
         for count in audit.counts {
@@ -222,7 +241,8 @@ package struct Keeper: Procedure {
                 findings.short.filter { $0.kind != count.kind } + (short[index].isEstablished ? [count] : [])
             findings.lost = findings.lost.filter { $0.kind != count.kind } + (lost[index].isEstablished ? [count] : [])
         }
-        hasNewFindings = true
+        soleCopies.review(audit)
+        (findings.recipients, hasNewFindings) = (soleCopies.awaited, true)
         return audit.isComplete && !audit.view.members.isEmpty ? [.publish(audit.summary)] : []
     }
 }

@@ -38,6 +38,8 @@ package enum DataAction: Sendable {
     case publish(Audit.Summary)
     /// Yields no `obstacles` once the node has what its peers hold for it, and one if that takes too long.
     case awaitRefill
+    /// Yields `done` once a linearizable read has succeeded, or at once if the node has no store.
+    case readStore
     /// Yields the `obstacles` after a hand-over; unless it is forced, an error ends the procedure.
     case handOver(DataKind, isForced: Bool)
     /// Yields as `obstacles` the problems that would end with this node's departure, although their cause remains.

@@ -10,16 +10,16 @@ extension Mesh {
 
     /// Inspects the node.
     ///
-    /// If it has only just joined its cluster, it first gets a moment to find that it lacks nothing.
+    /// If it has only just joined its cluster or been frozen, it first gets a moment to find that it lacks nothing.
     func inspectWhenRefilled<Value: Sendable>(
         _ body: @escaping @Sendable (NodeInspection) -> Value
     ) async throws(MeshError) -> Value {
         let value: Value? = try await inspect { inspection in
-            !inspection.isRefilled && inspection.isInCluster && !inspection.hasError ? nil : body(inspection)
+            !inspection.isCaughtUp && inspection.isInCluster && !inspection.hasError ? nil : body(inspection)
         }
         if let value { return value }
         copies.noteChange()
-        try await copies.wait(atMost: Self.reportTimeout) { $0.isReady }
+        try await copies.wait(atMost: Self.reportTimeout) { $0.passesProbe }
         return try await inspect(body)
     }
 

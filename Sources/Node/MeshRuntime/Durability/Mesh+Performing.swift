@@ -49,6 +49,9 @@ extension Mesh {
             try await copies.wait(atMost: configuration.operationTimeout) { $0.isReady }
             let cause: String = "it has not yet learned from its peers what it holds and owns"
             return .obstacles(copies.isReady ? [] : [Obstacle(cause: cause, remedy: "wait for \"mesh sync\"")])
+        case .readStore:
+            guard try await inspect({ $0.node.store != nil }) else { break }
+            do { _ = try await read("ready") } catch { return .failure("\(error)") }
         case .handOver(let kind, let isForced):
             do { return .obstacles(try await data(of: kind).handOver()) } catch {
                 guard isForced, error != .notRunning, error != .cancelled else { throw error }

@@ -60,6 +60,37 @@ def replace_all_disks(operator: "Operator") -> None:
         insist(cluster, partial(unready_alone, cluster, node), HASTY)
 
 
+def write_alone(operator: "Operator") -> None:
+    cluster, rng = operator.cluster, operator.rng
+    rest(operator)
+    node, *others = rng.sample(cluster.members, len(cluster.members))
+    cluster.stop(others)
+    operator.clients.bulk.load([node], rng)
+    cluster.stop([node] if rng.random() < 0.8 else [], kills=rng.random() < 0.5)
+    cluster.start([node] if rng.random() < 0.2 else [])
+    cluster.start(others)
+    insist(cluster, partial(unready, cluster))
+    node.should_run = True
+    ask(node.host, "start", node.name, node.executable)
+    insist(cluster, partial(unready, cluster), HASTY)
+    cluster.stop([node], kills=True)
+    operator.harm(node, "empty", partial_share=0)
+    cluster.start([node])
+
+
+def probe_thawed(operator: "Operator") -> None:
+    cluster, rng = operator.cluster, operator.rng
+    rest(operator)
+    node = rng.choice(cluster.members)
+    with away(operator, node, ("freeze",)) as others:
+        time.sleep(rng.choice([3, 8]))
+        wait(cluster, lambda: "" if others[0].call("GET", "/store/none").status == 404 else "no leader", 10)
+        operator.clients.bulk.load(others, rng)
+        since = position()
+    insist(cluster, partial(unready_alone, cluster, node), INSTANT)
+    operator.clients.bulk.count(node, "/health", since)
+
+
 def add_node(operator: "Operator") -> None:
     cluster = operator.cluster
     insist(cluster, partial(unready, cluster))

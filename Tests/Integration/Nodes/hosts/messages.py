@@ -2,12 +2,14 @@
 
 import contextlib
 import random
+from functools import partial
 from typing import TYPE_CHECKING
 
 from channels import OPEN
 from chores import rest
 from claims import away
-from waiting import wait
+from stalls import frozen
+from waiting import unready_alone, wait
 from wire import record
 
 if TYPE_CHECKING:
@@ -70,3 +72,19 @@ def empty_among_silent(operator: "Operator") -> None:
         wait(cluster, silence, NAMING_TIMEOUT)
         ids = [each.id for each in silent]
         record("waiting", node=node.name, is_ready=bool(node.status.get("healthy")), silent=ids, problems=texts())
+
+
+def excuse_in_vain(operator: "Operator") -> None:
+    """A node with a new disk is told to do without a member, while its cluster has no majority."""
+    cluster, rng = operator.cluster, operator.rng
+    rest(operator)
+    node, excused, *others = rng.sample(cluster.members, len(cluster.members))
+    cluster.stop([node])
+    operator.harm(node, "empty", partial_share=0)
+    with frozen([excused]):
+        with frozen(others[:2]):
+            cluster.start([node])
+            wait(cluster, lambda: "" if cluster.observe(node) and excused.id in str(node.status) else "no name", 20)
+            status, output = cluster.command(node, "sync", node.name, "--without", excused.id)
+        is_ready = not wait(cluster, partial(unready_alone, cluster, node), NAMING_TIMEOUT)
+        record("excused", node=node.name, member=excused.id, status=status, text=output[:600], is_ready=is_ready)

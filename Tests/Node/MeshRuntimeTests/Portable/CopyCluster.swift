@@ -217,6 +217,7 @@ final class CopyCluster {
         case .publish(let summary):
             summaries[node] = Audit.Summary(decoding: summary.encoded)
             done(.done)
+        case .readStore: soon { [unowned self] in done(view(of: node).running.isEmpty ? .failure("") : .done) }
         case .awaitRefill:
             guard keeper(of: node)?.isReady == false else { return done(.obstacles([])) }
             soon { [unowned self] in perform(action, on: node, done) }

@@ -40,6 +40,33 @@ struct SilentPeerTests {
         #expect(!cluster.hasWarned)
     }
 
+    @Test("A node that starts last passes a probe only once a peer has what it alone had", arguments: 1...6)
+    func soleCopies(seed: Int) throws {
+        let cluster = try ready(seed: UInt64(seed))
+        let node = cluster.members[0]
+        cluster.crash(node)
+        for item in items { cluster.write(item, version: 1, on: [node]) }
+        cluster.lossPercent = seed % 2 * 10
+        cluster.start(node)
+        #expect(cluster.run(for: .seconds(25)) { cluster.keeper(of: node)?.passesProbe == true })
+        #expect(items.allSatisfy { item in cluster.members.dropFirst().contains { cluster[$0].disk[item] == 1 } })
+    }
+
+    @Test("After a stall, a node passes a probe only once a read has succeeded")
+    func stall() throws {
+        let cluster = try ready()
+        let node = cluster.members[0]
+        func passes() -> Bool { cluster.keeper(of: node)?.passesProbe == true }
+        try #require(cluster.run(for: .seconds(2), until: passes))
+        for peer in cluster.members.dropFirst() { cluster.crash(peer) }
+        var keeper = try #require(cluster.keeper(of: node))
+        keeper.noteStall()
+        cluster[node].keeper?.machine = keeper
+        #expect(!cluster.run(for: .seconds(60), until: passes))
+        cluster.start(cluster.members[1])
+        #expect(cluster.run(for: .seconds(2), until: passes))
+    }
+
     @Test("A member that is down holds up only a node that has lost data, which names it and can do without it")
     func absentMember() throws {
         let cluster = try ready()

@@ -75,8 +75,12 @@ extension DurableChannel {
             return nil
         }
         let names = Self.list(holders.prefix(5)) + (holders.count > 5 ? ", ..." : "")
-        return "channel \(name) has edits on \(names) that have not reached this node; "
-            + "check that \(holders.count == 1 ? "that node" : "one of those") is running, connected and not paused"
+        let subject: String = holders.count == 1 ? "that node" : "one of those"
+        let remedy: String =
+            holders.contains { peers.linked.contains($0) }
+            ? "\(subject) is connected, so see \"mesh channel status\" there"
+            : "check that \(subject) is running, connected and not paused"
+        return "channel \(name) has edits on \(names) that have not reached this node; " + remedy
     }
 
     static func list(_ nodes: some Sequence<NodeID>) -> String { nodes.map { $0.description }.joined(separator: ", ") }

@@ -59,14 +59,20 @@ extension DurableChannelHost {
         let (cluster, targets) = (peers.links.cluster, copies.targets)
         // A single copy is a problem even if the channel has never had another.
         let least: Int = min(2, context.plan.copies, cluster.count)
-        return try listed { (channel: Hosted) -> Holding? in
+        var holdings: [Holding] = try listed { (channel: Hosted) -> Holding? in
             guard channel.hasCopy else { return nil }
             let mark = ProgressMark(of: channel.machine, without: channel.running.unsharedSeal)
-            return Holding(
+            var holding: Holding = Holding(
                 id: channel.name, version: channel.isSyncing ? mark.encoded : Bytes(),
                 replicas: channel.situation.replicas,
                 wantedCopies: max(least, targets[channel.name]?.wantedCopies(in: cluster) ?? 1))
+            if !channel.isSyncing { holding.recipients = [] }
+            return holding
         }
+        for index in holdings.indices where holdings[index].recipients == [id] {
+            holdings[index].recipients = candidates(for: holdings[index].id)
+        }
+        return holdings
     }
 
     mutating func confirm(_ holdings: [Holding], of asker: NodeID, at now: ClockReading) -> [Bool] {

@@ -43,6 +43,16 @@ extension DurableChannelHost {
         }
     }
 
+    /// Returns the linked peers that may join one of this node's channels by themselves.
+    func candidates(for name: Bytes) -> [NodeID] {
+        guard ClosedChannelName(qualified: name) == nil else { return [] }
+        let placement = ChannelPlacement(copies: context.plan.copies, in: peers.links.cluster)
+        var states: SortedMap<NodeID, MembershipRecord.State> = SortedMap()
+        for (node, record) in platform.memberships.records.all(of: name) { states[node] = record.state }
+        states[id] = .stored
+        return peers.linked.filter { placement.delay(for: $0, joining: name, states: states) != nil }
+    }
+
     /// Returns the channels that this node may join, and can fetch from a linked peer.
     private func vacantChannels() -> [(name: Bytes, delay: Interval)] {
         guard context.plan.copies > 1 else { return [] }
