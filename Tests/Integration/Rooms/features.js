@@ -46,9 +46,9 @@ const STYLES = {
         return { get: () => map.get(key), put: (value) => map.set(key, value) };
     },
     async react({ library, room, key }, initial) {
-        const render = () => library.useSharedState(room, key, initial);
-        const push = (make, [items, set] = render()) => (items.push(make(items)), set([...items]));
-        return { get: () => render()[0], put: (value) => render()[1](() => value), push };
+        const render = library.component(() => library.useSharedState(room, key, initial));
+        const mutate = (change, [items, set] = render()) => (change(items), set([...items]));
+        return { get: () => render()[0], put: (value) => render()[1](() => value), mutate };
     },
 };
 
@@ -59,6 +59,7 @@ const saver = (place) => async (change) => place.put(change(place.isLive ? place
 const savingActions = (save, create) => ({
     add: (item) => save((items) => [...items, create(item, items)]),
     edit: ({ name }, note) => save((items) => items.map((item) => (item.name === name ? { ...item, note } : item))),
+    tick: ({ name }, done) => save((items) => items.map((item) => (item.name === name ? { ...item, done } : item))),
     remove: ({ name }) => save((items) => items.filter((item) => item.name !== name)),
 });
 
@@ -80,17 +81,18 @@ const KINDS = {
         const nextID = (items) => Math.max(0, ...items.map(({ id }) => id)) + 1;
         const create = (item, items) => (page.hasIDs ? { id: nextID(items), ...item } : copy(item));
         const place = await STYLES[page.style](page, page.samples.map((sample) => create(sample, [])));
+        const mutate = place.mutate ?? ((change) => change(place.get()));
         const inPlace = {
-            add: (item) => place.get().push(create(item, place.get())),
-            edit: ({ index }, note) => (place.get()[index].note = note),
+            add: (item) => mutate((items) => items.push(create(item, items))),
+            edit: ({ index }, note) => mutate((items) => (items[index].note = note)),
+            tick: ({ index }, done) => mutate((items) => (items[index].done = done)),
         };
         return {
             read: place.get,
             ...savingActions(saver(place), create),
             move: ({ index }, to) => saver(place)((items) => moved([...items], index, to)),
             clear: () => place.put([]),
-            ...(place.isLive && !page.savesWhole ? inPlace : {}),
-            ...(place.push && !page.savesWhole ? { add: (item) => place.push((items) => create(item, items)) } : {}),
+            ...((place.isLive || place.mutate) && !page.savesWhole ? inPlace : {}),
         };
     },
 

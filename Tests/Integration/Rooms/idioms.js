@@ -12,14 +12,18 @@ import { dropLinks } from "./stand-ins.js";
 
 const [FEATURES, DEVICES, ROUNDS] = [6, 3, 5];
 const VERBS = ["add", "add", "add", "edit", "edit", "hold", "hold", "replace", "remove", "move", "move", "clear"];
+/** A tick changes a number of an item, and none of its texts. */
+const TICKS = ["tick", "tick"];
 /** Longer than shared state waits before it reports a conflict, in milliseconds. */
 const REPORT_TIME = 2100;
 
-/** Loads a library with its hooks, for components that are rendered anew at each use. */
+/** Loads a library with its hooks. A `component` is rendered at each use, and keeps its refs. */
 async function load(file) {
     const url = pathToFileURL(file);
-    const react = `const useCallback = (callback) => callback, useRef = (current) => ({ current }),
-        useSyncExternalStore = (_, read) => read();`;
+    const react = `let refs, next;
+        const useCallback = (callback) => callback, useRef = (current) => (refs[next++] ??= { current }),
+            useSyncExternalStore = (_, read) => read();
+        export const component = (render, own = []) => () => (([refs, next] = [own, 0]), render());`;
     const source = readFileSync(new URL("react.js", url), "utf8");
     const hooks = source.replace(/import .* from "react";/, react).replace('from "./index.js"', `from "${url}"`);
     return { ...(await import(url)), ...(await import(`data:text/javascript,${encodeURIComponent(hooks)}`)) };
@@ -129,7 +133,8 @@ class Visits {
         const [{ draw }, view, intentions] = [this, device.views[number], this.intentions[number]];
         if (view.isMissing?.())
             return assert.ok(device.isOlder && this.errors.has("version"), `missing: ${intentions.feature.title}`);
-        const verbs = VERBS.filter((verb) => view[verb] && (items.length > 0 || ["add", "replace"].includes(verb)));
+        const isPossible = (verb) => view[verb] && (items.length > 0 || ["add", "replace"].includes(verb));
+        const verbs = [...VERBS, ...TICKS].filter(isPossible);
         // Users prefer the first item, so their edits often meet.
         const [verb, index] = [draw.pick(verbs), draw.below(2) * draw.below(items.length)];
         // A dialog stays open while the item changes.
@@ -154,6 +159,11 @@ class Visits {
         if (isNew) {
             record({ written: [name, note], removed: verb === "add" ? [] : wordsOf(items) });
             await view[verb]({ name, note });
+        } else if (verb === "tick") {
+            const done = this.count;
+            intentions.tickOwners.set(done, name);
+            record({ verb: "edit", written: [`${done}`], removed: item.done ? [`${item.done}`] : [] });
+            await view.tick(item, done);
         } else if (verb === "hold") {
             try {
                 await dialog.write(note);

@@ -1,10 +1,11 @@
 // What the users of one feature have seen and done, and what they may therefore expect in the end.
 //
-// Each name and each note is written once, and a note begins with the name of its item.
+// Each name, note and tick is written once, and a note begins with the name of its item.
 import assert from "node:assert/strict";
 import { SAMPLE } from "./features.js";
 
-export const wordsOf = (items) => items.flatMap(({ name, note }) => [name, ...(note?.split(" ") ?? [])]);
+export const wordsOf = (items) =>
+    items.flatMap(({ name, note, done }) => [name, ...(note?.split(" ") ?? []), ...(done ? [`${done}`] : [])]);
 const areConcurrent = (one, other) => one !== other && !one.past.has(other) && !other.past.has(one);
 
 /** Whether an older tab had received an act but did not show it, so that its own later act is a concurrent one. */
@@ -22,6 +23,8 @@ export class Intentions {
     hasConflict = false;
     /** The items of each time that a user has looked. */
     screens = [];
+    /** The name of the item on which each tick was made. */
+    tickOwners = new Map();
     #acts = [];
 
     constructor(feature) {
@@ -78,6 +81,8 @@ export class Intentions {
             assert.ok(item.name && item.note, `fragment: nobody wrote ${JSON.stringify(item)}`);
             const isOwn = (word) => word === SAMPLE.note || word.startsWith(item.name);
             assert.ok(item.note.split(" ").every(isOwn), `identity: ${item.name} has the note ${item.note}`);
+            const owner = item.done ? this.tickOwners.get(item.done) : item.name;
+            assert.ok(owner === item.name, `identity: ${item.name} has the tick of ${owner}`);
             assert.ok(shown.indexOf(item.name) === shown.lastIndexOf(item.name), `doubled: ${item.name}`);
         }
     }
