@@ -96,6 +96,15 @@ extension Replica {
         return question
     }
 
+    /// Whether a follower has been equal to the writer since a question, or each follower to this writer.
+    package func isVerified(_ question: UInt64) -> Bool {
+        guard record.isWriter else { return hasAnswered(question) }
+        return !members.isEmpty && members.allSatisfy { hasAnswered(question, peer: $0) }
+    }
+
+    /// The other members of this database.
+    package var members: [Peer] { peers.values.filter { !isForeign($0) } }
+
     /// Whether this member, or a peer, has been equal to the writer at some commit after a question.
     package func hasAnswered(_ question: UInt64, peer: Peer? = nil) -> Bool {
         (peer?.status.answered ?? questions.answered).contains(question)

@@ -21,7 +21,8 @@ package struct Replica<Store: ReplicaStore> {
     /// After this silence a peer counts as unreachable; it has missed five statuses.
     static var silence: Interval { .seconds(5) }
     /// After this silence a peer is forgotten, as among several writers.
-    private static var memory: Interval { .seconds(7 * 86_400) }
+    private static var memory: Interval { hour * 7 * 24 }
+    private static var hour: Interval { .seconds(3_600) }
 
     package var store: Store
     package private(set) var record: RoleRecord
@@ -38,6 +39,7 @@ package struct Replica<Store: ReplicaStore> {
     /// Whether a writer's file has changed without a commit, and no verification has said so yet.
     var hasUntoldChange: Bool = false
 
+    private var isStopping: Bool = false
     private(set) var table: PageTable = PageTable()
     var uploads: SortedMap<UInt64, Upload> = SortedMap()
     var download: Download?
@@ -58,6 +60,12 @@ package struct Replica<Store: ReplicaStore> {
     package init(_ store: Store, record: RoleRecord, at now: Instant) throws(Store.Failure) {
         self.store = store
         self.record = record
+        for known in record.knownPeers {
+            let silence: Interval = Self.silence + Self.hour * Int64(UInt16(clamping: known.silentHours))
+            let status = ReplicaMessage.Status(isWriter: false, checksum: 0, question: 0, answered: [])
+            peers[known.member] = Peer(
+                node: known.node, heardAt: now - silence, database: record.database, term: Term(), status: status)
+        }
         if let changes = try self.store.readChanges(rescanning: true) { table.apply(changes, at: now) }
         // Without the stamp, the file may have been set back. With it, the record may have been set back too, which
         // only a follower can tell, by a lineage that this writer does not know.
@@ -80,7 +88,8 @@ package struct Replica<Store: ReplicaStore> {
     package mutating func stop(at now: Instant) throws(Store.Failure) -> Bool {
         guard record.isWriter else { return true }
         // The stamp vouches for every page.
-        try rescan(at: now)
+        if isStopping { try refresh(at: now) } else { try rescan(at: now) }
+        isStopping = true
         guard let stamp = try store.stamp() else { return false }
         try change { $0.stamp = stamp }
         return true
@@ -115,9 +124,21 @@ package struct Replica<Store: ReplicaStore> {
         try advanceTakeOver(at: now)
         try enforceRole(at: now)
         expireUploads(at: now)
-        for (member, peer) in peers where now - peer.heardAt > Self.memory { peers[member] = nil }
+        try rememberPeers(at: now)
         invariant(!record.isWriter || record.term.writer == record.member, "a writer writes in its own term")
         invariant(!record.isWriter || download == nil, "a writer's file is never replaced")
+    }
+
+    private mutating func rememberPeers(at now: Instant) throws(Store.Failure) {
+        var known: [RoleRecord.KnownPeer] = []
+        for (member, peer) in peers {
+            let silence: Interval = now - peer.heardAt
+            if silence > Self.memory { peers[member] = nil }
+            guard silence <= Self.memory, !isForeign(peer) else { continue }
+            let hours: UInt64 = UInt64(clamping: silence.nanoseconds / Self.hour.nanoseconds)
+            known.append(RoleRecord.KnownPeer(member: member, node: peer.node, silentHours: hours))
+        }
+        try change { $0.knownPeers = known }
     }
 
     package mutating func receive(_ content: [UInt8], from node: NodeID, at now: Instant) throws(Store.Failure) {
@@ -141,6 +162,10 @@ package struct Replica<Store: ReplicaStore> {
     ) throws(Store.Failure) {
         let former: Peer? = peers[message.sender]
         let peer: Peer = Peer(node: node, heardAt: now, database: message.database, term: message.term, status: status)
+        // A file that is attached anew is another member, and its predecessor never returns.
+        for (member, old) in peers where old.node == node && !isReachable(old, at: now) && former == nil {
+            peers[member] = nil
+        }
         peers[message.sender] = peer
         if former.map({ isReachable($0, at: now) }) != true { nextStatus.known = now }
         if record.database == 0, status.isWriter { try change { $0.database = message.database } }

@@ -6,6 +6,14 @@ package import MeshCore
 ///
 /// Invariants: ``isWriter`` implies that ``term`` names ``member``, and that ``hasOwnChanges`` is false.
 package struct RoleRecord: Equatable, Sendable {
+    /// Another member, which a verification must wait for even if it has been silent since the start.
+    struct KnownPeer: Equatable, Sendable {
+        let member: UInt64
+        let node: NodeID
+        /// How long it has been silent while this member ran.
+        let silentHours: UInt64
+    }
+
     /// The most lineages that a writer remembers; a guess at its restarts during a follower's absence.
     static var ancestorLimit: Int { 64 }
 
@@ -29,6 +37,7 @@ package struct RoleRecord: Equatable, Sendable {
     package internal(set) var hasOwnChanges: Bool = false
     /// Whether the file has ever had the contents of a writer.
     package internal(set) var hasContents: Bool = false
+    var knownPeers: [KnownPeer] = []
 
     /// Creates the record of a new follower.
     package init(member: UInt64) { self.member = member }
@@ -70,6 +79,9 @@ package struct RoleRecord: Equatable, Sendable {
         output.number(UInt64(stamp))
         output.number(ancestors.count)
         for ancestor in ancestors { output.fixed64(ancestor) }
+        for peer in knownPeers {
+            for number in [peer.member, peer.node.rawValue, peer.silentHours] { output.fixed64(number) }
+        }
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -79,5 +91,9 @@ package struct RoleRecord: Equatable, Sendable {
         guard reader.remaining > 0 else { return }
         stamp = UInt32(truncatingIfNeeded: try reader.number())
         for _ in 0..<(try reader.count(each: 8, limit: Self.ancestorLimit)) { ancestors.append(try reader.fixed64()) }
+        while reader.remaining > 0 {
+            let (member, node, hours) = (try reader.fixed64(), try reader.fixed64(), try reader.fixed64())
+            knownPeers.append(KnownPeer(member: member, node: NodeID(node), silentHours: hours))
+        }
     }
 }

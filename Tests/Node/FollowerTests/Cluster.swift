@@ -15,6 +15,8 @@ final class Cluster {
         var replica: Replica<SQLiteStore>?
         var notices: [ReplicaNotice] = []
         var isCutOff = false
+        /// The nodes that its replicas have known, in all their runs.
+        var acquaintances: Set<NodeID> = []
         /// A connection that stays open, with whatever it has cached.
         var reader: Application?
 
@@ -31,6 +33,17 @@ final class Cluster {
             let file = unsafe open(path, O_WRONLY)
             // Closing it would release the locks of this process.
             #expect(unsafe pwrite(file, "damaged", 7, lseek(file, -7, SEEK_END)) == 7)
+        }
+
+        /// Damages the file without a trace in its times, as a disk does.
+        func rot() throws {
+            try Application(path).run("PRAGMA wal_checkpoint")
+            try replica?.advance(at: .zero)
+            var before = stat()
+            let file = unsafe open(path, O_WRONLY)
+            unsafe fstat(file, &before)
+            #expect(unsafe pwrite(file, "damaged", 7, lseek(file, -7, SEEK_END)) == 7)
+            #expect(unsafe futimens(file, [before.st_atim, before.st_mtim]) == 0)
         }
 
         /// Gives the first table's root page a type that SQLite does not know.
@@ -115,6 +128,7 @@ final class Cluster {
         }
         for machine in machines {
             try machine.replica?.advance(at: now)
+            machine.acquaintances.formUnion(machine.replica?.members.map(\.node) ?? [])
             machine.notices += machine.replica?.notices ?? []
             for (content, node) in machine.replica?.outgoing ?? [] {
                 inFlight += machines.filter { $0.node == node ?? $0.node }.map { (content, machine, $0) }

@@ -59,6 +59,7 @@ private final class History {
             for _ in 0..<cluster.pick([0, 1, 1, 4, 25]) { try cluster.step() }
             try check(cluster.pick(cluster.machines))
         }
+        if !forces, !hasAccidents { try verify() }
         try cluster.settle()
         try checkEnd()
     }
@@ -89,11 +90,13 @@ private final class History {
         let own = backups.filter { $0.of === writer }
         switch cluster.draw(8) {
         case 5:
-            // The writer's file is damaged while it is stopped, and then restored from a backup.
+            // The writer's file is damaged before or after a stop, and then restored from a backup.
             guard let backup = own.last else { break }
-            try writer.stop(cleanly: true)
+            let isRunning = commitCount % 2 == 0
             for machine in cluster.machines { machine.reader = nil }
-            try writer.damageStructure()
+            if isRunning { try writer.rot() }
+            try writer.stop(cleanly: true)
+            if !isRunning { try writer.damageStructure() }
             try cluster.settle()
             for machine in cluster.machines { machine.reader = nil }
             try writer.stop(cleanly: true)
@@ -143,6 +146,22 @@ private final class History {
             backups.append((path, writer, isCold ? writer.saved : nil))
         }
         try cluster.settle()
+    }
+
+    /// A writer's verification vouches for every follower that it has ever known.
+    private func verify() throws {
+        for _ in 0..<6 {
+            for _ in 0..<3 { try act(on: cluster.pick(cluster.machines)) }
+            guard let writer = cluster.machines.first(where: \.saved.isWriter) else { continue }
+            try cluster.start(writer)
+            let question = try #require(try writer.replica?.verify(at: cluster.now))
+            try cluster.run(steps: 30)
+            guard writer.saved.isWriter, writer.replica?.isVerified(question) == true else { continue }
+            let contents = try Application(writer.path).contents()
+            for machine in cluster.machines where writer.acquaintances.contains(machine.node) {
+                #expect(try Application(machine.path).contents() == contents, "\(machine.node) counts as verified")
+            }
+        }
     }
 
     private func statement(for tables: [String]) -> String {

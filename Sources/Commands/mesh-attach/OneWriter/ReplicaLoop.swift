@@ -211,15 +211,11 @@ final class ReplicaLoop {
 
     private func finishVerification(at now: Instant) {
         guard let (question, deadline, clients) = verification else { return }
-        let followers: [Replica<SQLiteStore>.Peer] = replica.peers.values.filter { !replica.isForeign($0) }
-        let isEqual: Bool =
-            replica.record.isWriter
-            ? !followers.isEmpty && followers.allSatisfy { replica.hasAnswered(question, peer: $0) }
-            : replica.hasAnswered(question)
+        let isEqual: Bool = replica.isVerified(question)
         guard isEqual || now >= deadline else { return }
         var lines: [String] = [isEqual ? "equal to the writer's file" : "not verified: no writer has answered"]
         if replica.record.isWriter {
-            lines = followers.map {
+            lines = replica.members.map {
                 "\($0.node): \(replica.hasAnswered(question, peer: $0) ? "equal" : "not verified")"
             }
             if lines.isEmpty { lines = ["not verified: no follower is known"] }

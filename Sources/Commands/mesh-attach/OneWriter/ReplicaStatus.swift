@@ -41,7 +41,7 @@ struct ReplicaStatus {
         func seconds(_ interval: Interval) -> Int { Int(interval.nanoseconds / 1_000_000_000) }
         (isAttached, self.error) = (true, error)
         foreign = replica.peers.values.filter { replica.isForeign($0) && replica.isReachable($0, at: now) }.map(\.node)
-        peers = replica.peers.values.filter { !replica.isForeign($0) }.map { peer in
+        peers = replica.members.map { peer in
             Peer(
                 node: peer.node, isWriter: replica.isWriter(peer), isReachable: replica.isReachable(peer, at: now),
                 lag: replica.record.isWriter ? replica.lag(of: peer, at: now).map(seconds) : nil)
