@@ -124,7 +124,7 @@ export class Register extends Watchable {
     async #write(bytes, isDefault) {
         const { stream, path } = this.#placeOfDefaults;
         // A peer that has yet to see that write needs a stale note to report what it has replaced.
-        const noted = isDefault ? bytes : this.#notes.stale > 0 && !this.#isDisputed && bytes && FLAG;
+        const noted = isDefault ? bytes : this.#notes.stale > 0 && bytes && FLAG;
         const note = noted ? [stream, path, "write", noted] : [stream, [], "clear", path[0]];
         /** @type {unknown[][]} */
         const notes = isDefault || this.#defaults.length > 0 ? [note] : [];

@@ -141,9 +141,12 @@ function shareOnlyID(first, second) {
  * @type {(first: Value, second: Value) => boolean}
  */
 function areStrangers(first, second) {
-    /** @param {string} name */
-    const isShared = (name) => name !== "id" && isText(first[name]) && first[name] === second[name];
-    return shareOnlyID(first, second) && !Object.keys(first).some(isShared);
+    return shareOnlyID(first, second) && !sharesText(first, second);
+}
+
+/** @type {(first: Value, second: Value) => boolean} */
+function sharesText(first, second) {
+    return Object.keys(first).some((name) => name !== "id" && isText(first[name]) && first[name] === second[name]);
 }
 
 /** @param {Value} value */
@@ -177,7 +180,7 @@ function mergeLists(base, edited, target, lose, others) {
 
 /**
  * Returns the index in `second` of each element of `first` that is there: an equal element, or else the only one with
- * its `id`, or without that with one of its strings.
+ * its `id`, or without that with one of its strings. Of several with its `id`, it is the only one that shares a text.
  * @param {Value[]} first
  * @param {Value[]} second
  * @param {Iterable<number>} excluded Indices in `second`.
@@ -190,13 +193,30 @@ function pair(first, second, excluded = []) {
         const candidates = indicesByKey(second, keysOf);
         for (const [key, indices] of indicesByKey(first, keysOf)) {
             const all = candidates.get(key) ?? [];
-            if (keysOf === traits && indices.length * all.length !== 1) continue;
             const free = all.filter((place) => !taken.has(place));
+            if (keysOf === traits && indices.length * all.length !== 1) {
+                const open = indices.filter((index) => !(index in places) && "id" in first[index]);
+                for (const [index, place] of soleKin(open, free, (one, other) => sharesText(first[one], second[other])))
+                    taken.add((places[index] = place));
+                continue;
+            }
             for (const [number, index] of indices.slice(0, free.length).entries())
                 taken.add((places[index] ??= free[number]));
         }
     }
     return places;
+}
+
+/**
+ * Returns the related pairs of which neither part has another relation.
+ * @type {(first: number[], second: number[], areRelated: (one: number, other: number) => boolean) => number[][]}
+ */
+function soleKin(first, second, areRelated) {
+    return first.flatMap((one) => {
+        const [other, ...rest] = second.filter((candidate) => areRelated(one, candidate));
+        const isSole = other !== undefined && rest.length === 0;
+        return isSole && first.every((rival) => rival === one || !areRelated(rival, other)) ? [[one, other]] : [];
+    });
 }
 
 /** @type {(element: Value) => string[]} */

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { merge } from "../../../web/library/merge.js";
 import { applySplices } from "../../../web/library/operations.js";
 import { textDifference } from "../../../web/library/text-diff.js";
 import { isWellFormed } from "../../../web/library/values.js";
@@ -101,6 +102,12 @@ export const tests = {
         await meet();
         const expected = [{ title: "c", tags: ["x", "y"], done: "y" }, { title: "a" }, "last"];
         assert.deepEqual([hers.value, his.value], [expected, expected]);
+    },
+
+    "an item that both have changed is not doubled, although another has its id"() {
+        const [own, other] = [{ id: 2, title: "milk", note: "" }, { id: 2, title: "rent", note: "" }];
+        const merged = merge([own], [{ ...own, done: 1 }], [other, { ...own, note: "two" }], assert.fail);
+        assert.deepEqual(merged, [other, { ...own, note: "two", done: 1 }]);
     },
 
     async "the first items of two devices both stay, although their ids are equal"(t) {

@@ -21,7 +21,9 @@ final class ConflictResolver: DatabasePart {
         guard let found, let layout = found.layout else { throw TablesError.noTable(conflict.table) }
         if try restoreUnderNewID(conflict) { return try dismiss(conflict) }
         try transactions.withApplicationWrite {
+            let isTaken: Bool = try namesOtherRow(conflict, in: found)
             if let column = conflict.column {
+                if isTaken { throw TablesError.noRow(table: conflict.table, key: conflict.key) }
                 try connection.run(
                     "UPDATE OR ABORT \(layout.quotedName) SET \([column].assignments) WHERE \(layout.keyCondition)",
                     conflict.lost + conflict.key)
@@ -34,8 +36,9 @@ final class ConflictResolver: DatabasePart {
             }
             var values = conflict.lost
             if layout.hasAutomaticIDs, let shared = catalog.sharedTable(named: conflict.table),
-                try connection.row(conflict.key, layout) != nil, let lost = try stored(conflict, in: shared)?.row,
-                lost.shownKey == nil, try layout.choosesIDs || lost.origin != nil
+                try isTaken || connection.row(conflict.key, layout) != nil,
+                let lost = try stored(conflict, in: shared)?.row, lost.shownKey == nil,
+                try isTaken || layout.choosesIDs || lost.origin != nil
             {
                 // SQLite has given the id to another row.
                 values[layout.key[0]] =
@@ -56,6 +59,16 @@ final class ConflictResolver: DatabasePart {
     )? {
         guard let record = try conflictLog.records(where: "n = ?", [.integer(conflict.id)]).first else { return nil }
         return (record, try store.row(EncodedKey(record.row), of: table))
+    }
+
+    /// Whether a write with the conflict's key would reach another row: one with that id, or renumbered from it.
+    private func namesOtherRow(_ conflict: Conflict, in table: Table) throws(TablesError) -> Bool {
+        var holder: Row? = try store.shownRow(conflict.key, of: table)
+        if holder == nil, let id = try idIndex.reservation(of: conflict.key[0], table)?.holder {
+            holder = try store.row(id, of: table)
+        }
+        guard let holder, holder.shownKey != nil else { return false }
+        return try stored(conflict, in: table).map { $0.row.id != holder.id } ?? false
     }
 
     /// Refuses to restore a deleted row over one that was inserted after the conflict, and has not won it.
@@ -95,7 +108,7 @@ final class ConflictResolver: DatabasePart {
             guard let table = catalog.sharedTable(named: conflict.table), let layout = table.writableLayout,
                 layout.hasAutomaticIDs, conflict.lost.count == layout.fields.count,
                 let row = try stored(conflict, in: table)?.row, !row.state.isAlive, try row.id.hasOrigin,
-                try connection.row(conflict.key, layout) != nil
+                try connection.row(conflict.key, layout) != nil || namesOtherRow(conflict, in: table)
             else { return false }
             var values = conflict.lost
             let id = SQLValue.integer(try idIndex.highestID(of: table, layout) &+ 1)
