@@ -36,9 +36,7 @@ final class ConflictResolver: DatabasePart {
             }
             var values = conflict.lost
             if layout.hasAutomaticIDs, let shared = catalog.sharedTable(named: conflict.table),
-                try isTaken || connection.row(conflict.key, layout) != nil,
-                let lost = try stored(conflict, in: shared)?.row, lost.shownKey == nil,
-                try isTaken || layout.choosesIDs || lost.origin != nil
+                let lost = try stored(conflict, in: shared)?.row, lost.shownKey == nil, isTaken
             {
                 // SQLite has given the id to another row.
                 values[layout.key[0]] =
@@ -82,18 +80,17 @@ final class ConflictResolver: DatabasePart {
                 + "restoring would overwrite it")
     }
 
-    /// Refuses to restore an unshared row whose reference may name another parent by now.
+    /// Refuses to restore an unshared row whose reference may name another parent, now or later.
     @_optimize(none)
     private func checkParents(of values: [SQLValue], in table: TableDefinition) throws(TablesError) {
         let keys: [ForeignKey] = try transactions.withCurrentState { catalog.foreignKeys }
         for key in keys where key.child == table.name.folded && key.childColumns.count == 1 {
             guard let parent = try TableDefinition(key.parent, connection), parent.hasRowidKey, !parent.isAutoincrement,
                 key.parentColumns.map({ parent.index(of: $0) }) == parent.key,
-                let id = table.index(of: key.childColumns[0]).map({ values[$0] }),
-                try connection.hasRows("SELECT 1 FROM main.\(quoted(parent.name)) WHERE \(parent.keyCondition)", [id])
+                let id = table.index(of: key.childColumns[0]).map({ values[$0] }), id != .null
             else { continue }
             throw .heldBack(
-                "your decision, because SQLite may have given the id \(id) to another row of \(parent.name); insert "
+                "your decision, because SQLite may give the id \(id) to another row of \(parent.name); insert "
                     + "the row yourself, and dismiss the conflict")
         }
     }
@@ -108,7 +105,7 @@ final class ConflictResolver: DatabasePart {
             guard let table = catalog.sharedTable(named: conflict.table), let layout = table.writableLayout,
                 layout.hasAutomaticIDs, conflict.lost.count == layout.fields.count,
                 let row = try stored(conflict, in: table)?.row, !row.state.isAlive, try row.id.hasOrigin,
-                try connection.row(conflict.key, layout) != nil || namesOtherRow(conflict, in: table)
+                try namesOtherRow(conflict, in: table)
             else { return false }
             var values = conflict.lost
             let id = SQLValue.integer(try idIndex.highestID(of: table, layout) &+ 1)
