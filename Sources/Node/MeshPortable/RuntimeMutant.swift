@@ -142,6 +142,8 @@ package enum RuntimeMutant: String, CaseIterable, Sendable {
     case readyWithSoleCopy
     /// A node that has been frozen is ready at once, with the leader and the log of the time before.
     case readyAfterStall
+    /// A node that was paused or cut off is ready before its peers have copied what it wrote meanwhile.
+    case readyAfterAbsence
     /// A sync that fails does not say that the node has stopped waiting for the members in `--without`.
     case excuseUnannounced
 

@@ -273,12 +273,12 @@ def election(rng: random.Random, plan: Plan) -> list[Step]:
 
 
 def comeback(rng: random.Random, plan: Plan) -> list[Step]:
-    """One node takes writes alone. All then start in any order, and it loses its disk as soon as all are ready."""
+    """One node takes writes alone. All then return in any order, and it loses its disk as soon as all are ready."""
     kind = rng.choice(["channel", "channel", "gossip"])
     plan |= {"bulk": {kind: rng.choice([1, BULK[kind]])}, "bulk_size": rng.choice([0, 3000]), "segment": 262144}
     plan["peer_bandwidth"] = rng.choice([0, 256])
     keep_kinds(plan, "store")
-    return careful_steps(rng, "write-alone")
+    return careful_steps(rng, "write-alone" if plan["number"] % 4 == 0 else "write-apart")
 
 
 def thaw(rng: random.Random, plan: Plan) -> list[Step]:

@@ -498,6 +498,7 @@ extension NodeLoop where TransportType: ~Copyable, Log: ~Copyable {
         peers.suspension.isTotal = false
         channels.setAllPaused(false)
         services.setPaused(false)
+        copies.noteStall()
         log("resumed", at: now)
         handler.notifier.publish(Mesh.Notice(.resumed))
         applySuspension(at: now)

@@ -32,14 +32,15 @@ extension ProblemRegistry {
             raise(
                 .waitingForPeers, subject: "copies",
                 "this node waits for \(CopyCount.list(findings.recipients)) to copy data that no other node has; check "
-                    + "their problems and disks, or do without them: \"mesh sync FOLDER --without \(names)\"")
+                    + "their problems, disks and paused channels, or do without them: "
+                    + "\"mesh sync FOLDER --without \(names)\"")
         }
         for kind in DataKind.allCases {
             if let count = findings.short.first(where: { $0.kind == kind }) {
                 let remedy: String =
                     count.lacking.isEmpty
                     ? "too few nodes keep them, so copy them to others"
-                    : "check the problems, disks and quotas of \(CopyCount.list(count.lacking))"
+                    : "check the problems, disks, quotas and paused channels of \(CopyCount.list(count.lacking))"
                 let commands: String = " with \"mesh channel join\", or \"mesh channel add\" for a closed channel"
                 let hint: String = kind == .channels && count.lacking.isEmpty ? commands : ""
                 raise(

@@ -16,7 +16,7 @@ package struct Keeper: Procedure {
         package fileprivate(set) var lacking: Refill?
         /// The peers for whose offers the refill has waited for long.
         package fileprivate(set) var awaited: [NodeID] = []
-        /// The peers that have long failed to copy what only this node had at its start.
+        /// The peers that have long failed to copy what only this node has.
         package fileprivate(set) var recipients: [NodeID] = []
         /// Whether the node takes no part in its cluster, so that doing without those peers would not help.
         package fileprivate(set) var isCutOff: Bool = false
@@ -87,7 +87,7 @@ package struct Keeper: Procedure {
     /// Whether the node has what its peers hold for it.
     package var isReady: Bool { refill?.isReady ?? true }
 
-    /// Whether it is ready, has passed on what only it had at its start, and has caught up after any stall.
+    /// Whether it is ready, has passed on what it has written alone, and has caught up after any stall.
     package var passesProbe: Bool { refill == nil || isReady && soleCopies.areShared && stall.isOver }
 
     /// Whether its answers take account of every loss of the log; see ``ClusterView/lostLogCount``.
@@ -168,6 +168,7 @@ package struct Keeper: Procedure {
                 if refill?.isFinished == true { refill = Refill(at: now) }
                 refill?.noteLostData()
             }
+            if !new.isInCluster { soleCopies.noteAbsence(until: now) }
             view = (new, inspectionTime.take() ?? now)
             nextInspection = now + Self.busyInterval
             guard round == nil, refill?.isFinished == false else { return beginAudit(at: now) }
@@ -183,6 +184,8 @@ package struct Keeper: Procedure {
             return []
         case (.readStore, _):
             stall.handle(result, retryingAt: now + Self.busyInterval)
+            soleCopies.noteAbsence(until: now)
+            hasChanged = true
             return []
         case (.ask, _), (.check, _), (.fetch, _):
             return continueRound(at: now) { $0.handle(result, of: action, &$1, at: now) }
@@ -221,7 +224,7 @@ package struct Keeper: Procedure {
 
     private func isAuditDue(in view: ClusterView, at now: Instant) -> Bool {
         guard view.isInCluster, refill?.isReady == true else { return false }
-        guard let last, hasReviewed else { return true }
+        guard let last, hasReviewed, last.startTime >= soleCopies.lastAbsence else { return true }
         let isSettling: Bool = hasNewReplicas || !soleCopies.areShared || last.view != view
         let isBusy: Bool = isSettling || (short + lost).contains { $0.isSuspected }
         let quiet: Interval = Self.quietInterval + Self.quietCost * Int64(last.itemCount)

@@ -1,8 +1,8 @@
 import MeshCore
 
-/// Decides when the peers have copied what only this node had at its start.
+/// Decides when the peers have copied what only this node had at its start, or when it returned to its cluster.
 ///
-/// Their own readiness does not cover that if they started first.
+/// Their own readiness does not cover that, unless they have started later.
 struct SoleCopies: Sendable {
     /// How long the wait must last to be a problem; a peer joins a channel after ``ChannelPeers/gracePeriod``.
     private static var gracePeriod: Interval { ChannelPeers.gracePeriod + .seconds(3) }
@@ -12,12 +12,23 @@ struct SoleCopies: Sendable {
     private(set) var awaited: [NodeID] = []
     private var excused: SortedSet<NodeID> = SortedSet()
     private var waitingSince: Instant?
+    /// Only an audit that begins at this time or later counts.
+    private(set) var lastAbsence: Instant = .zero
+
+    /// Notes that the node may have taken writes alone until now.
+    mutating func noteAbsence(until now: Instant) {
+        #if MUTANTS
+        if RuntimeMutant.readyAfterAbsence.isEnabled { return }
+        #endif
+        if areShared { excused = SortedSet() }
+        (areShared, awaited, waitingSince, lastAbsence) = (false, [], nil, now)
+    }
 
     mutating func excuse(_ peers: [NodeID]) { for peer in peers { excused.insert(peer) } }
 
     /// Takes an audit that has ended after the refill.
     mutating func review(_ audit: Audit.Result) {
-        guard !areShared else { return }
+        guard !areShared, audit.startTime >= lastAbsence else { return }
         let since: Instant = waitingSince ?? audit.startTime
         var peers: [NodeID] = audit.recipients.filter { !excused.contains($0) }
         // By then the peers that answer without a copy are reported, and may never take one, as beyond a quota.

@@ -1,6 +1,6 @@
 package import MeshCore
 
-/// Keeps a node that has been frozen from being ready until a majority has answered one of its reads.
+/// Keeps a node that has been frozen or paused from being ready until a majority has answered one of its reads.
 ///
 /// Until then it still believes in the leader and the log of the time before.
 package struct Stall: Sendable {

@@ -72,6 +72,25 @@ def write_alone(operator: "Operator") -> None:
     insist(cluster, partial(unready, cluster))
     node.should_run = True
     ask(node.host, "start", node.name, node.executable)
+    empty_when_ready(operator, node)
+
+
+def write_apart(operator: "Operator") -> None:
+    """The writer is paused, or all others are paused or frozen."""
+    cluster, rng = operator.cluster, operator.rng
+    rest(operator)
+    node, *others = rng.sample(cluster.members, len(cluster.members))
+    absent, way = rng.choice([([node], "pause"), ([node], "pause"), (others, "pause"), (others, "freeze")])
+    with contextlib.ExitStack() as stack:
+        for each in absent:
+            stack.enter_context(away(operator, each, (way,)))
+        time.sleep(0 if node in absent else 3)
+        operator.clients.bulk.load([node], rng)
+    empty_when_ready(operator, node)
+
+
+def empty_when_ready(operator: "Operator", node: Node) -> None:
+    cluster = operator.cluster
     insist(cluster, partial(unready, cluster), HASTY)
     cluster.stop([node], kills=True)
     operator.harm(node, "empty", partial_share=0)
