@@ -9,7 +9,7 @@ import Testing
 struct RestorationTests {
     private static let runCount = ProcessInfo.processInfo.environment["MESH_TABLE_RUNS"].flatMap { UInt64($0) } ?? 30
     private static let keys = ["TEXT PRIMARY KEY NOT NULL", "INTEGER PRIMARY KEY", "INTEGER PRIMARY KEY AUTOINCREMENT"]
-    /// In 79 and 97, a deleted row's id is the former id of a renumbered one. In 178, an orphan would get a parent.
+    /// In 79 and 97, a deleted row's id is the former id of a renumbered one; in 178, an orphan would get a parent.
     private static let seeds = Set(1...runCount).union([79, 97, 178]).sorted()
 
     @Test(arguments: seeds)
