@@ -100,7 +100,7 @@ extension Scenario {
         case start, pause, resume, slow, clock, reseed, stallDisk, slowDisk, diskFault, set, delete, subscribe,
             propose
         case transfer, leave, describe, members, trip, byzantineFault, upgrade, downgrade, hostCommand, hostRestart
-        case faultyRestart, killProcess, corruptFile, pauseClients, audit
+        case faultyRestart, killProcess, corruptFile, pauseClients, audit, preempt
     }
 }
 
@@ -333,6 +333,13 @@ extension Scenario.ActionKind {
             ActionInfo(
                 "disk", .disk, .fault, of: .disks, needs: [.own], onProcesses: "it is for simulated processes",
                 (.operate(.corruptFile("*.blk"), on: n3), "flips a bit in one matching file of a host, up or down"))
+        case .preempt:
+            ActionInfo(
+                "fault", .fault, .fault, of: .nodes, needs: [.own], onProcesses: "it is for simulated processes",
+                (
+                    .operate(.preempt("program=db,thread=2,calls=9,for=5ms"), on: n3),
+                    "preempts a thread once, at a [point](../guides/flaky-tests.md#points)"
+                ))
         case .pauseClients:
             ActionInfo(
                 "fault", .fault, .fault, of: .nodes, onProcesses: "it is for simulated processes",

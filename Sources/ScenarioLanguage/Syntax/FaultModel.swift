@@ -23,6 +23,7 @@ package enum FaultKind: String, CaseIterable, Sendable {
     case processKills = "process-kills"
     case brokenConnections = "broken-connections"
     case clientPauses = "client-pauses"
+    case preemptions
     case wipes
     case rollbacks
     case corruption
@@ -33,7 +34,9 @@ package enum FaultKind: String, CaseIterable, Sendable {
     /// Whether it destroys durable data.
     package var isDamage: Bool { self == .wipes || self == .rollbacks || self == .corruption }
 
-    package var needsProcesses: Bool { [.processKills, .brokenConnections, .clientPauses, .rollbacks].contains(self) }
+    package var needsProcesses: Bool {
+        [.processKills, .brokenConnections, .clientPauses, .preemptions, .rollbacks].contains(self)
+    }
 }
 
 extension Scenario {

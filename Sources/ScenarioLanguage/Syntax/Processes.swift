@@ -17,6 +17,8 @@ extension Scenario {
         case killProcess(Bytes)
         /// Flips a bit in one file whose path matches this pattern.
         case corruptFile(Bytes)
+        /// Preempts a thread once it reaches this point, which is written as for `mesh run --preempt`.
+        case preempt(Bytes)
     }
 
     /// What the hosts of `run process` do.
@@ -42,6 +44,8 @@ extension Scenario {
 
         /// The name after `run`.
         package static var name: Bytes { "process" }
+        /// The name of the fault that preempts threads at random points.
+        package static var preemptionFault: Bytes { "preempted threads" }
 
         /// A later command replaces an earlier one.
         package var commands: [Command] = []
@@ -65,7 +69,7 @@ extension Scenario.HostOperation {
     package var restartsNode: Bool {
         switch self {
         case .restart, .rollBackDisk: true
-        case .run, .saveDisk, .restartGracefully, .killProcess, .corruptFile: false
+        case .run, .saveDisk, .restartGracefully, .killProcess, .corruptFile, .preempt: false
         }
     }
 
@@ -76,6 +80,7 @@ extension Scenario.HostOperation {
         case .restartGracefully, .rollBackDisk: .faultyRestart
         case .killProcess: .killProcess
         case .corruptFile: .corruptFile
+        case .preempt: .preempt
         }
     }
 }
@@ -93,6 +98,9 @@ extension StatementCoder {
             let pattern: Bytes = try text(pattern, "a pattern of files", after: "bit-rot in")
             if pattern.isEmpty { try reject("the pattern cannot be empty; \"*\" matches every file") }
             return try .operate(.corruptFile(pattern), on: self.target(target, after: "on"))
+        case .preempt(let point):
+            let point: Bytes = try text(point, "a point", after: "preempt")
+            return try .operate(.preempt(point), on: self.target(target, after: "on"))
         case .saveDisk: return try .operate(operation, on: self.target(target, after: "save disk on"))
         case .rollBackDisk: return try .operate(operation, on: self.target(target, after: "roll back disk on"))
         case .run(let command, let status, let output):

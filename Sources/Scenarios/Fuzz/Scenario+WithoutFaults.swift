@@ -63,6 +63,7 @@ extension Scenario.Action {
         case .operate(.corruptFile, _): [.corruption]
         case .pauseClients: [.clientPauses]
         case .trip("connections break", _): [.brokenConnections]
+        case .trip(Scenario.Processes.preemptionFault, _), .operate(.preempt, _): [.preemptions]
         case .pause, .slow: [.pauses]
         case .clock: [.clocks]
         case .stallDisk, .slowDisk: [.disks]

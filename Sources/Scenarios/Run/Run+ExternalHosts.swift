@@ -25,6 +25,17 @@ package struct HostReport: Sendable {
     package var effectiveLines: [Int] = []
     /// The names of the faults that have hit a transfer.
     package var effectiveFaults: [Bytes] = []
+    /// The latest preemptions, as the actions that repeat them.
+    private(set) var preemptions: [Scenario.Action] = []
+
+    /// Beyond this many, removing them one by one takes more runs than the shrinking of processes has.
+    private static let preemptionLimit: Int = 32
+
+    package mutating func notePreemption(at point: Bytes, on node: NodeID) {
+        let fault: Bytes = Scenario.Processes.preemptionFault
+        if !effectiveFaults.contains(fault) { effectiveFaults.append(fault) }
+        preemptions = (preemptions + [.operate(.preempt(point), on: .node(node))]).suffix(Self.preemptionLimit)
+    }
 
     mutating func setPause(_ pause: ClientPause, isOn: Bool) {
         if isOn {

@@ -93,6 +93,7 @@ struct Shrinker<Tested: Subject, Listener: ShrinkObserver> {
         hasMinimalFaults = !isOver
         dropCleanup()
         narrowExpectations()
+        tryExactForm { $0.namePreemptions() }
         simplifyAll()
         var events = UInt64.max
         while report.events < events, !isOver {
@@ -338,6 +339,21 @@ extension Shrinker {
     fileprivate mutating func materialise() -> Bool {
         pass = "exact lines"
         return !best.isExact && adopt(Tested.exact(best, ofSeed: best.onlySeed))
+    }
+
+    /// Replaces random preemptions with lines for the last few, or else for all.
+    fileprivate mutating func namePreemptions() -> Bool {
+        pass = "preemptions"
+        let rest: [Scenario.TimelineStatement] = best.timeline.filter {
+            if case .event(let event) = $0 { !event.action.faultKinds.contains(.preemptions) } else { true }
+        }
+        let lines: [Scenario.TimelineStatement] = trial.preemptions.map {
+            .event(Scenario.TimelineEvent(.at(.fixed(.zero)), $0))
+        }
+        return !lines.isEmpty
+            && [1, 2, 4, lines.count].contains { count in
+                attempt(mayGrow: true) { $0.timeline = lines.suffix(count) + rest }
+            }
     }
 
     /// Replaces random message faults with exact lines.

@@ -14,6 +14,8 @@ struct Trial {
     let firstActions: [(statement: Int, time: Instant)]
     /// Whether the run has the evidence that a pass of the violated property would need.
     let hasEvidence: Bool
+    /// See ``HostReport/preemptions``.
+    let preemptions: [Scenario.Action]
 
     /// Returns `nil` unless the run is broken.
     init?<Tested: Subject>(_ run: BasicRun<Tested>, of scenario: Scenario, _ report: Report) {
@@ -28,6 +30,7 @@ struct Trial {
         excuses = Excuses(run)
         let effective: [Int] = run.lines.effective
         idleLines = scenario.timeline.indices.filter { !effective.contains($0) }
+        preemptions = run.observers.hostReport.preemptions
         firstActions = run.actionCounter.firstActions
         let isOfChecker: Bool = property != ScenarioProperties.expectation && property != RecoveryProperties.recovers
         hasEvidence = !isOfChecker || Tested.Dialect.obstacle(to: property, in: run) == nil

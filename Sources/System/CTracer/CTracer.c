@@ -8,7 +8,6 @@
 #include <spawn.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/time.h>
 #include <unistd.h>
 
 long mesh_system_call(long number, long a, long b, long c, long d, long e, long f) {
@@ -65,10 +64,7 @@ long mesh_receive_descriptor(long socket) {
 
 static void do_nothing(int signal) { (void)signal; }
 
-void mesh_interrupt_every_second(void) {
-    sigaction(SIGALRM, &(struct sigaction){.sa_handler = do_nothing}, NULL);
-    setitimer(ITIMER_REAL, &(struct itimerval){{1, 0}, {1, 0}}, NULL);
-}
+void mesh_catch_alarms(void) { sigaction(SIGALRM, &(struct sigaction){.sa_handler = do_nothing}, NULL); }
 #else
 enum { not_implemented = -38 };
 
@@ -76,5 +72,5 @@ long mesh_system_call(long number, long a, long b, long c, long d, long e, long 
 long mesh_spawn_self(const char *argument, long socket) { return not_implemented; }
 long mesh_send_descriptor(long socket, long descriptor) { return not_implemented; }
 long mesh_receive_descriptor(long socket) { return not_implemented; }
-void mesh_interrupt_every_second(void) {}
+void mesh_catch_alarms(void) {}
 #endif

@@ -40,7 +40,8 @@ class RunTests(MeshTest):
 
     def test_a_range_of_seeds_finds_a_race_that_the_seed_repeats(self):
         self.write("race.sh", "echo 0 > n; add() { read -r n < n; echo $((n + 1)) > n; }; add & add; wait; grep 2 n")
-        found = self.mesh("run", "--seed", "1..100", "--", "sh", "race.sh", status=1)
+        fixed = ["--max-delay", "0s", "--cpus", "1"]
+        found = self.mesh("run", "--seed", "1..100", *fixed, "--", "sh", "race.sh", status=1)
         for _ in range(3):
             self.mesh("run", "--seed", re.search(r"seed (\d+) fails", found)[1], "--", "sh", "race.sh", status=1)
         outputs = {self.mesh("run", "--seed", seed, "--", "sh", "race.sh", status=None) for seed in range(1, 20)}

@@ -52,7 +52,8 @@ enum Help {
 
     static func text(of subcommand: Subcommand) -> String {
         var text = "\(subcommand.summary.prefix(1).uppercased())\(subcommand.summary.dropFirst()).\n\n"
-        let usage = ["mesh", subcommand.name, subcommand.operands, subcommand.options.isEmpty ? "" : "[OPTIONS]"]
+        var usage = ["mesh", subcommand.name, subcommand.operands, subcommand.options.isEmpty ? "" : "[OPTIONS]"]
+        if subcommand.operands.hasPrefix("-- ") { usage.swapAt(2, 3) }
         text += "Usage: \(usage.filter { !$0.isEmpty }.joined(separator: " "))\n"
         let rows = subcommand.options.map {
             (left: [$0.name, $0.value].compactMap { $0 }.joined(separator: " "), summary: $0.summary)

@@ -44,6 +44,7 @@ extension FaultGenerator {
         case .pauses: return .pause(victim)
         case .clientPauses: return .pauseClients(victim)
         case .brokenConnections: return .trip("connections break", on: victim)
+        case .preemptions: return .trip(Scenario.Processes.preemptionFault, on: tolerance.target ?? .all)
         case .clocks: return .clock(victim, chooseClockChange())
         case .disks:
             // A node may stop when its disk fails.

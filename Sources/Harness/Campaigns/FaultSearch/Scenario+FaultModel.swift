@@ -17,7 +17,8 @@ extension Scenario {
     package var faultModel: FaultModel {
         var model: FaultModel = faults ?? FaultModel()
         let common: [FaultKind] = [.crashes, .partitions, .pauses, .clocks, .disks, .delays, .loss]
-        let special: [FaultKind] = runsProcesses ? [.brokenConnections, .clientPauses] : [.duplication, .reordering]
+        let special: [FaultKind] =
+            runsProcesses ? [.brokenConnections, .clientPauses, .preemptions] : [.duplication, .reordering]
         if model.tolerances.isEmpty { model.tolerances = [FaultModel.Tolerance(common + special)] }
         return model
     }

@@ -278,6 +278,10 @@ extension Scenario.Action {
         case .operate(.corruptFile, _):
             UntestedReason("no file with data matched the pattern", "choose another pattern or a later time")
         case .pauseClients: UntestedReason("no client talked to its nodes", "choose others, or let it last longer")
+        case .operate(.preempt, _):
+            UntestedReason("no thread reached that point", "if the program was built anew, search with \"mesh fuzz\"")
+        case .trip(Scenario.Processes.preemptionFault, _):
+            UntestedReason("no thread was preempted", "choose nodes with several busy threads, or let it last longer")
         case .trip: UntestedReason("it affected no transfer", "choose nodes that talk by then, or let it last longer")
         case _: nil
         }

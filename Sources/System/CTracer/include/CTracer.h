@@ -12,8 +12,8 @@ long mesh_spawn_self(const char *argument, long socket);
 long mesh_send_descriptor(long socket, long descriptor);
 long mesh_receive_descriptor(long socket);
 
-/// Interrupts the blocking calls of this process once a second.
-void mesh_interrupt_every_second(void);
+/// Makes `SIGALRM` interrupt the blocking calls of this process, and do nothing else.
+void mesh_catch_alarms(void);
 
 /// Copies the vDSO that traced programs get into a page.
 void mesh_write_vdso(long page);

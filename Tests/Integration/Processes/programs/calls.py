@@ -157,6 +157,20 @@ def tcp_large_transfers():
 
 
 @program
+def tcp_small_buffers():
+    server, address = listener()
+    server.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+    client, peer = socket.create_connection(address), server.accept()[0]
+    client.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 4096)
+    client.setblocking(False)
+    total = 0
+    while select.select([], [client], [], 0.3)[1]:
+        total += client.send(BIG)
+    client.close()
+    print(total < 1 << 17, len(peer.makefile("rb").read()) == total)
+
+
+@program
 def tcp_vectors_and_sendfile():
     client, server = connection()
     print(client.sendmsg([b"ab", b"", b"cde"]), server.recvmsg(4), os.readv(server.fileno(), [bytearray(5)]))

@@ -92,7 +92,7 @@ struct VirtualProcess: Sendable {
                 events.append(end(.silent, "cannot be simulated: \(reason)"))
             case .leak(let text): HostWarnings.warnOnce(text)
             case .packet, .sync, .fault, .transferFault, .needsInput, .crashed, .lastProcessExited, .call: break
-            case .diskCall, .stopped, .killed, .corrupted: break
+            case .diskCall, .stopped, .killed, .corrupted, .threads, .opens: break
             }
         }
         if partialLine.count > ExternalProcess.byteLimit {

@@ -2,17 +2,17 @@ import Foundation
 import MeshCore
 
 /// A line that an SDK of Antithesis writes when an assertion is declared or evaluated.
-struct Assertion {
-    let message: String
+package struct Assertion {
+    package let message: String
     /// Whether the program has reached the assertion; otherwise the line only declares it.
-    let isHit: Bool
-    let isViolated: Bool
+    package let isHit: Bool
+    package let isViolated: Bool
     /// Whether this line satisfies what some run of a campaign must; `nil` if nothing must.
-    let isMarkSatisfied: Bool?
+    package let isMarkSatisfied: Bool?
     /// The place in the source and the program's details, to follow the message.
-    let details: String
+    package let details: String
 
-    init?(_ line: [UInt8]) {
+    package init?(_ line: [UInt8]) {
         // Python writes the bytes of a file name that is not UTF-8 as lone surrogates.
         let repaired = { String(decoding: line, as: UTF8.self).replacingOccurrences(of: "\\udc", with: "\\u00") }
         let parsed = (try? JSON(parsing: line)) ?? (try? JSON(parsing: Array(repaired().utf8)))

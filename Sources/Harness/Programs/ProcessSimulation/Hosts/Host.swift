@@ -75,6 +75,8 @@ struct Host: Sendable {
 
     /// The actions of its next step.
     var actions: [HostAction] = []
+    /// The preemptions that the timeline has asked for, with their lines.
+    var preemptionLines: [(preemption: Preemption, statement: Int)] = []
     var nextStep: Instant?
     /// When its threads and timers want to run, on the simulation's clock and on its own.
     var alarm: (time: Instant, local: Int)?

@@ -69,7 +69,13 @@ struct HostEffects {
             HostWarnings.warnOnce("on \(name), \(text)")
         case .call(let text): observers.trace("\(name): \(text)", context)
         case .failed(let reason): observers.hostReport.abortReason = "on \(name) at \(context.time), \(reason)"
-        case .needsInput, .killed, .corrupted: break
+        case .threads(.preempted(let preemption, let thread)):
+            observers.hostReport.notePreemption(at: Bytes(preemption.text), on: context.node)
+            observers.trace("\(name): \(thread.title) is \(preemption.summary)", context)
+        case .threads(.loops(let slices)) where context.node != NodeID(0):
+            HostWarnings.warnOnce(
+                "a loop gets time slices late, without the line: at 0s preempt \"\(slices.text)\" on all")
+        case .needsInput, .killed, .corrupted, .threads, .opens: break
         }
     }
 

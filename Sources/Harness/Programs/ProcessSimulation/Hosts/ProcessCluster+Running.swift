@@ -144,6 +144,7 @@ extension ProcessCluster {
         // A step of a node that is slowed down by a factor of one takes 100 microseconds.
         request.conditions.slowdown = max(Int(simulation.stepLength(of: node).nanoseconds / 100_000), 1)
         request.conditions.transferFaults = transferFaults(of: node, simulation)
+        request.conditions.preempts = simulation.hasFault(ProcessSubject.preemptionFault, at: node)
         let flips = host.dueBitRot + simulation.takeBitRot(of: node)
         request.actions.insert(contentsOf: (0..<flips).map { _ in .corruptDisk }, at: 0)
         guard diskFaults.contains(where: { simulation.exposure(of: node, to: $0) != (.zero, false) }) else {

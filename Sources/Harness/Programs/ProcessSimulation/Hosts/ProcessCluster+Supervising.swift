@@ -33,6 +33,12 @@ extension ProcessCluster {
             guard !hosts[host].isSettingUp else { return false }
             hosts[host].actions.append(.corruptFile(pattern.text))
             hosts[host].unreportedLines.append(statement)
+        case .preempt(let point):
+            guard let preemption = Preemption(point.text) else { return false }
+            hosts[host].actions.append(.preempt(preemption))
+            hosts[host].preemptionLines.append((preemption, statement))
+            // Time slices disturb nothing, so a run need not meet them.
+            if preemption.delay == nil { effectiveLines.insertInOrder(statement) }
         }
         wake(host, after: now)
         return true
@@ -73,6 +79,10 @@ extension ProcessCluster {
             case .corrupted:
                 effectiveLines.insertInOrder(hosts[host].unreportedLines.removeFirst())
                 hosts[host].isDamaged = true
+            case .threads(.preempted(let preemption, _)):
+                for line in hosts[host].preemptionLines where line.preemption == preemption {
+                    effectiveLines.insertInOrder(line.statement)
+                }
             case _: break
             }
         }

@@ -9,6 +9,8 @@ extension ProcessCluster {
     private static let dumpPause: Interval = .milliseconds(100)
     /// How much later than its line a host performs an action: four times as far as it runs ahead of the simulation.
     private static let actionDelay: Interval = .milliseconds(1)
+    /// As many as fit beside the other faults on a screen.
+    private static let namedPreemptions: Int = 5
 
     /// Adds the logs, the history and the damaged files to the record of a run that has broken a property.
     func complete(_ record: inout ExternalRunRecord, for property: Property?) {
@@ -46,7 +48,21 @@ extension ProcessCluster {
                 }
             }
         }
+        notePreemptions(in: &record)
         record.faults.sort { $0.entry.time < $1.entry.time }
+    }
+
+    /// Adds the last preemptions of each host, which are the closest to the failure.
+    private func notePreemptions(in record: inout ExternalRunRecord) {
+        record.faults.removeAll { $0.entry.text.hasPrefix("preempt \"") }
+        for host in hosts {
+            for (preemption, thread) in (host.machine?.preemptions ?? []).suffix(Self.namedPreemptions) {
+                let file: String = thread.file.replacing(HostSettings.filesFolder, with: host.settings.folder)
+                let place: String = SourceLines.describe(offset: thread.offset, in: file)
+                let text: String = "on \(host.name), \(thread.title) is \(preemption.summary) \(place)"
+                record.faults.append((FaultLog.Entry(.action, text, at: Instant(nanoseconds: Int64(thread.time))), []))
+            }
+        }
     }
 
     /// Makes the violations that quote the end of a host's output quote the message before its dump instead.

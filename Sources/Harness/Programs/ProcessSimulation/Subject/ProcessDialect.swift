@@ -75,7 +75,7 @@ struct ProcessDialect: OpaqueDialect {
             let now: Instant = run.now
             guard run.dialect.cluster.perform(operation, at: node, statement: statement, now) else { continue }
             if action.info.role == .fault { run.didInject(operation, at: node, statement: statement) }
-            if action.kind != .killProcess, action.kind != .corruptFile {
+            if ![.killProcess, .corruptFile, .preempt].contains(action.kind) {
                 run.didChange(node, restarts: operation.restartsNode)
             }
         }

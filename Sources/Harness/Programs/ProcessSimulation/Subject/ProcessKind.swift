@@ -38,6 +38,10 @@ package struct ProcessKind: ProcessInspector {
         {
             throw UsageError("\(file.path): there is no folder \(folder)", hint: "correct its line \"files\"")
         }
+        for case .event(let event) in file.scenario.timeline {
+            guard case .operate(.preempt(let point), _) = event.action, Preemption(point.text) == nil else { continue }
+            throw UsageError("\(file.path): \"\(point)\" is not a point of preemption", hint: Preemption.syntaxHint)
+        }
         if let reason = VirtualHost.unavailableReason { throw UsageError(reason) }
     }
 

@@ -10,7 +10,8 @@ enum ProcessSubject: Subject {
 
     static var name: StaticString { "process" }
     static var recovers: Bool { true }
-    static var faults: [StaticString] { TransferFault.allCases.map(\.name) }
+    static var faults: [StaticString] { TransferFault.allCases.map(\.name) + [preemptionFault] }
+    static var preemptionFault: StaticString { "preempted threads" }
 
     static func makeMachine(_ plan: NodePlan<NoSettings>) -> ProcessNode { ProcessNode() }
 

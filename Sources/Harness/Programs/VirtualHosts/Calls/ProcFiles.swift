@@ -38,19 +38,23 @@ enum ProcFiles {
 
     private static func machineFile(_ path: String, _ tracer: Tracer) -> String? {
         let (ticks, kilobytes) = (tracer.clock.uptime / (10 * Time.millisecond), memorySize / 1_024)
+        let processors = 0..<tracer.settings.processorCount
         switch path {
         case "/proc/uptime": return "\(ticks / 100).\(ticks / 10 % 10)\(ticks % 10) 0.00\n"
         case "/proc/loadavg": return "0.00 0.00 0.00 1/1 1\n"
         case "/proc/stat":
             let boot = (tracer.clock.date - tracer.clock.uptime) / Time.second
-            return ["cpu ", "cpu0"].map { "\($0) 0 0 0 \(ticks) 0 0 0 0 0 0\n" }.joined() + "ctxt 0\nbtime \(boot)\n"
+            let rows = [("cpu ", ticks * processors.count)] + processors.map { ("cpu\($0)", ticks) }
+            return rows.map { "\($0) 0 0 0 \($1) 0 0 0 0 0 0\n" }.joined() + "ctxt 0\nbtime \(boot)\n"
         case "/proc/meminfo":
             let halves = ["MemFree", "MemAvailable"].map { "\($0): \(kilobytes / 2) kB\n" }
             let zeros = ["Buffers", "Cached", "Active", "Inactive", "Shmem", "SwapTotal", "SwapFree"].map {
                 "\($0): 0 kB\n"
             }
             return "MemTotal: \(kilobytes) kB\n" + (halves + zeros).joined() + "Hugepagesize: 2048 kB\n"
-        case "/proc/cpuinfo": return "processor\t: 0\nmodel name\t: virtual\ncpu MHz\t\t: 1000.000\ncpu cores\t: 1\n\n"
+        case "/proc/cpuinfo":
+            let model = "model name\t: virtual\ncpu MHz\t\t: 1000.000\ncpu cores\t: \(processors.count)\n\n"
+            return processors.map { "processor\t: \($0)\n\(model)" }.joined()
         case "/proc/cgroups": return "#subsys_name\thierarchy\tnum_cgroups\tenabled\n"
         case "/proc/sys/kernel/random/entropy_avail": return "256\n"
         case "/proc/sys/kernel/random/uuid": return identifier(tracer.entropy.bytes(16))
@@ -59,7 +63,7 @@ enum ProcFiles {
                 seed: tracer.settings.seed, purpose: UInt64(tracer.now - tracer.clock.uptime + Time.never))
             return identifier(random.bytes(16))
         case "/sys/devices/system/cpu/online", "/sys/devices/system/cpu/possible", "/sys/devices/system/cpu/present":
-            return "0\n"
+            return processors.count == 1 ? "0\n" : "0-\(processors.count - 1)\n"
         case _: return path.hasPrefix("/sys/devices/system/cpu/") && path.hasSuffix("cur_freq") ? "1000000\n" : nil
         }
     }

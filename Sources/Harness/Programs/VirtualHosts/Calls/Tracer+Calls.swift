@@ -38,14 +38,15 @@ extension Tracer {
         }
     }
 
-    /// Answers the questions about the machine, which has one processor and constant figures.
+    /// Answers the questions about the machine, whose figures are constant.
     private func emulateQuery(_ call: SystemCall, _ thread: TracedThread) -> Outcome? {
         switch call {
         case .getrandom:
             let bytes = entropy.bytes(min(thread[1], 1 << 20))
             return .result(thread.write(bytes, at: thread[0]) == 0 ? bytes.count : Errno.fault)
         case .sched_getaffinity:
-            return .result(thread[1] < 8 ? Errno.invalid : thread.write([UInt8](words: [1]), at: thread[2]) + 8)
+            let set = [UInt8](words: [(1 << settings.processorCount) &- 1])
+            return .result(thread[1] < 8 ? Errno.invalid : thread.write(set, at: thread[2]) + 8)
         case .sched_setaffinity: return .result(0)
         case .getcpu:
             for index in 0..<2 { thread.write([UInt8](zeros: 4), at: thread[index]) }

@@ -36,8 +36,10 @@ extension Tracer {
     private func openFile(_ thread: TracedThread, flagsIndex: Int?, _ path: () -> Path) -> Outcome {
         let flags = flagsIndex.map { thread[$0] } ?? OpenFlag.writeOnly | OpenFlag.create | OpenFlag.truncate
         disk?.log.noticeCloses()
-        guard hasNamedPipes || flags.has(OpenFlag.create | OpenFlag.truncate) else { return .pass }
+        if !settings.privateFolders.isEmpty { reportUse(of: path(), flags: flags) }
+        guard hasNamedPipes || flags.has(OpenFlag.create | OpenFlag.truncate | OpenFlag.append) else { return .pass }
         let path = path()
+        if disk == nil, path == "\(HostSettings.assertionsFile)" { return .result(openAssertions(thread)) }
         guard let status = FileStatus(path: path) else {
             guard flags.has(OpenFlag.create) else { return .pass }
             if let disk, disk.holdsEntry(path), disk.hits(.full) { return .result(Errno.noSpace) }
@@ -52,6 +54,15 @@ extension Tracer {
             return number == Errno.noReader ? .wait(.anything(since: progress)) : .result(number)
         }
         return flags.has(OpenFlag.truncate) ? resize(Descriptor(opening: path, OpenFlag.path), to: 0, thread) : .pass
+    }
+
+    private func reportUse(of path: Path, flags: Int) {
+        guard let access = FileUse.Access(flags: flags),
+            let directory = Descriptor(opening: path.parts.directory, OpenFlag.path),
+            case let name = (directory.name / path.parts.name).bytes.text,
+            settings.privateFolders.contains(where: name.hasPrefix)
+        else { return }
+        events.append(.opens(path: name, access, size: access == .appends ? FileStatus(path: path)?.size ?? 0 : 0))
     }
 
     private func create(_ path: Path, _ thread: TracedThread) -> Outcome {
@@ -89,7 +100,13 @@ extension Tracer {
         let (from, to) = (disk?.entry(source), disk?.entry(target))
         let replaced = Descriptor(opening: target, OpenFlag.path | OpenFlag.noFollow)
         let isSameFile = replaced?.status?.id == FileStatus(path: source, followsLinks: false)?.id
-        let result = execute(thread)
+        var result = execute(thread)
+        if result == Errno.otherDevice, !settings.privateFolders.isEmpty,
+            withoutTimer({ Overlays.makeMovable(source, to: target) })
+        {
+            let (here, flags) = (OpenFlag.workingDirectory, thread.call.number == .renameat2 ? thread[4] : 0)
+            result = system(.renameat2, here, source, here, target, flags)
+        }
         guard result == 0, !isSameFile else { return .result(result) }
         for path in [source, target] { didChangeDirectory(of: path) }
         if let from, let to {

@@ -114,6 +114,7 @@ extension Tracer {
         guard !sets else {
             socket.options[option] = thread.read(thread[3], min(thread[4].int32, 256))
             socket.applyOptions()
+            if option == SocketOption.sendBuffer { socket.shrinkBuffer(option, of: descriptor) }
             if socket.number(of: SocketOption.receiveMinimum) > 1 { reportLeak("sets SO_RCVLOWAT", by: thread) }
             return .result(0)
         }

@@ -31,6 +31,8 @@ extension Tracer {
         guard let descriptor = thread.descriptor(thread[0]), let status = descriptor.status,
             status.kind == .socket || !transfer.isMessage
         else { return .pass }
+        // A single byte, or a write to an `eventfd`, only wakes a thread.
+        if status.kind != .other, transfer.count > 1 || streams.outputs[status.id] != nil { noteActivity() }
         if let (command, stream) = streams.outputs[status.id] {
             let bytes = transfer.gather(from: thread)
             digest.mix(Bytes(bytes))

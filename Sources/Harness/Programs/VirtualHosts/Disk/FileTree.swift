@@ -30,12 +30,21 @@ enum FileTree {
         system(.rmdir, path)
     }
 
-    static func copyContent(of source: Path, to target: Path) {
-        for name in names(in: source) {
-            guard let file = Descriptor(opening: source / name, OpenFlag.path | OpenFlag.noFollow) else { continue }
-            recreate(file, at: target / name)
-            if file.status?.kind == .directory { copyContent(of: source / name, to: target / name) }
+    static func copyContent(of source: Path, to target: Path, keepsDates: Bool = false) {
+        for name in names(in: source) { copy(source / name, to: target / name, keepsDates: keepsDates) }
+    }
+
+    /// Copies a file or a whole folder, and returns whether it exists.
+    @discardableResult
+    static func copy(_ source: Path, to target: Path, keepsDates: Bool) -> Bool {
+        guard let file = Descriptor(opening: source, OpenFlag.path | OpenFlag.noFollow) else { return false }
+        recreate(file, at: target)
+        if file.status?.kind == .directory { copyContent(of: source, to: target, keepsDates: keepsDates) }
+        let (status, accessTime) = (Buffer(count: 144), 72)
+        if keepsDates, file.status?.kind == .regular, system(.fstat, file, status) == 0 {
+            system(.utimensat, OpenFlag.workingDirectory, target, Array(status.prefix(104).dropFirst(accessTime)), 0)
         }
+        return true
     }
 
     /// Makes a file, a link or an empty directory like an open one, which may have been deleted.

@@ -53,6 +53,27 @@ package final class HostConnection {
         }
     }
 
+    /// The folder in which this process sees the files of the host.
+    package var root: String { "/proc/\(tracerID)/root" }
+
+    /// The threads of the host's processes: for each id on the host, that on this machine.
+    package var threadIDs: [Int: Int] {
+        var ids: [Int: Int] = [:]
+        for (process, _) in processes {
+            for name in FileTree.names(in: "/proc/\(process)/task") {
+                let lines = ("/proc/\(process)/task" / name / "status").content.text.split(separator: "\n")
+                let inner: Substring? = lines.first { $0.hasPrefix("NSpid") }?.split(separator: "\t").last
+                if let inner = inner.flatMap({ Int($0) }) { ids[inner] = Int(name.bytes.text) }
+            }
+        }
+        return ids
+    }
+
+    /// What the programs have changed in ``HostSettings/privateFolders``, except in the ignored ones.
+    package func changes(in folders: [String], uses: [String: FileUse], ignored: [String]) -> FileChanges {
+        FileChanges(ofTracer: tracerID, folders: folders, uses: uses, ignored: ignored)
+    }
+
     private static func socketPair() -> (Descriptor, Descriptor)? {
         // A read from a stream would wake the sender, which doubles the task switches of a step.
         Descriptor.pair { system(.socketpair, SocketKind.unix, SocketKind.packets | OpenFlag.closeOnExec, 0, $0) }

@@ -28,6 +28,8 @@ package struct HostConditions: Equatable, Sendable {
     /// The calls right after which a step ends; for a sync, that is the step that completes it.
     package var stopsAfter: [DiskCall] = []
     package var transferFaults: [TransferFault] = []
+    /// Whether threads are preempted at random, between their calls.
+    package var preempts: Bool = false
     /// The faults that hit the next operation of their kind.
     package var nextFaults: [StorageFault] = []
     /// The share of operations that each fault hits, in millionths and by its raw value; empty for none.
@@ -97,6 +99,12 @@ package enum HostAction: Equatable, Sendable {
     case killProcess(String)
     /// Flips a bit of a file whose path matches this pattern, and reports ``HostEvent/corrupted(path:offset:)``.
     case corruptFile(String)
+    /// Reports ``ThreadEvent/described(_:)`` for each thread, and runs none.
+    case describeThreads
+    /// Asks the runtime of the thread with this id, or with 0 of every process, to print its stacks.
+    case dumpStacks(Int)
+    /// Adds to ``HostSettings/preemptions``.
+    case preempt(Preemption)
 }
 
 extension HostRequest: WireCodable {
@@ -104,6 +112,7 @@ extension HostRequest: WireCodable {
         for number in [time, conditions.epoch, conditions.slowdown] { writer.integer(number) }
         writer.flag(conditions.reportsCalls)
         writer.flag(conditions.reportsDiskCalls)
+        writer.flag(conditions.preempts)
         writer.items(conditions.stopsBefore) { $0.byte($1.rawValue) }
         writer.items(conditions.stopsAfter) { $0.byte($1.rawValue) }
         writer.items(conditions.transferFaults) { $0.byte($1.rawValue) }
@@ -118,6 +127,7 @@ extension HostRequest: WireCodable {
         conditions.slowdown = try reader.integer()
         conditions.reportsCalls = try reader.flag()
         conditions.reportsDiskCalls = try reader.flag()
+        conditions.preempts = try reader.flag()
         for _ in 0..<(try reader.integer()) { conditions.stopsBefore.append(try reader.choice()) }
         for _ in 0..<(try reader.integer()) { conditions.stopsAfter.append(try reader.choice()) }
         for _ in 0..<(try reader.integer()) { conditions.transferFaults.append(try reader.choice()) }
@@ -131,7 +141,7 @@ extension HostAction: WireCodable {
     /// The actions without operands, whose tags follow those of the others.
     private static let plain: [HostAction] = [
         .kill, .powerFailure(tears: false), .powerFailure(tears: true), .syncDisk, .wipeDisk, .saveDisk, .restoreDisk,
-        .corruptDisk, .detach, .terminateAll,
+        .corruptDisk, .detach, .terminateAll, .describeThreads,
     ]
 
     package func encode(into writer: inout WireWriter) {
@@ -149,8 +159,13 @@ extension HostAction: WireCodable {
             writer.bytes(Bytes(bytes))
         case .killProcess(let text): writer.tag(5, text: text)
         case .corruptFile(let pattern): writer.tag(6, text: pattern)
-        case .kill, .powerFailure, .syncDisk, .wipeDisk, .saveDisk, .restoreDisk, .corruptDisk, .detach, .terminateAll:
-            writer.byte(UInt8(7 + Self.plain.prefix { $0 != self }.count))
+        case .dumpStacks(let id): writer.tag(7, id)
+        case .preempt(let preemption):
+            writer.byte(8)
+            preemption.encode(into: &writer)
+        case .kill, .powerFailure, .syncDisk, .wipeDisk, .saveDisk, .restoreDisk, .corruptDisk, .detach, .terminateAll,
+            .describeThreads:
+            writer.byte(UInt8(9 + Self.plain.prefix { $0 != self }.count))
         }
     }
 
@@ -163,7 +178,9 @@ extension HostAction: WireCodable {
         case 4: self = .input(try reader.data())
         case 5: self = .killProcess(try reader.text())
         case 6: self = .corruptFile(try reader.text())
-        case let tag: self = Self.plain[Int(tag) - 7]
+        case 7: self = .dumpStacks(try reader.integer())
+        case 8: self = .preempt(try Preemption(from: &reader))
+        case let tag: self = Self.plain[Int(tag) - 9]
         }
     }
 }

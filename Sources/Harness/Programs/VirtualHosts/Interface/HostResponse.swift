@@ -53,6 +53,9 @@ package enum HostEvent: Sendable {
     case killed(String?)
     /// The byte that ``HostAction/corruptFile(_:)`` has changed; the path is `nil` if no matching file has data.
     case corrupted(path: String?, offset: Int)
+    case threads(ThreadEvent)
+    /// A program opens a file that ``Overlays`` cover.
+    case opens(path: String, FileUse.Access, size: Int)
 }
 
 extension HostResponse: WireCodable {
@@ -116,6 +119,13 @@ extension HostEvent: WireCodable {
             writer.byte(15)
             writer.optionalText(path)
             writer.integer(offset)
+        case .threads(let event):
+            writer.byte(16)
+            event.encode(into: &writer)
+        case .opens(let path, let access, let size):
+            writer.tag(17, text: path)
+            writer.byte(access.rawValue)
+            writer.integer(size)
         }
     }
 
@@ -136,6 +146,8 @@ extension HostEvent: WireCodable {
         case 13: self = try .stopped(reader.choice(), path: reader.text(), isBefore: reader.flag())
         case 14: self = .killed(try reader.optionalText())
         case 15: self = try .corrupted(path: reader.optionalText(), offset: reader.integer())
+        case 16: self = .threads(try ThreadEvent(from: &reader))
+        case 17: self = try .opens(path: reader.text(), reader.choice(), size: reader.integer())
         case _: self = .failed(try reader.text())
         }
     }

@@ -37,6 +37,18 @@ package struct HostSettings: Equatable, Sendable {
     package var lastProcessID: Int = 0
     /// The nanoseconds by which every call takes longer than usual.
     package var addedCallTime: Int = 0
+    /// How many processors its programs see; they still run one thread at a time.
+    package var processorCount: Int = 1
+    package var preemptions: [Preemption] = []
+    /// The one of those at which a step ends.
+    package var haltingPreemption: Preemption?
+    /// Whether it reports ``ThreadEvent/sample(_:)`` and ``ThreadEvent/stalled(isCertain:)``.
+    package var takesSamples: Bool = false
+    package var reportsStalls: Bool = false
+    /// For a host without a disk: the real folders that ``Overlays`` cover.
+    package var privateFolders: [String] = []
+    /// A folder with what those contain at first in place of the real files, under their absolute paths.
+    package var initialFiles: String?
 
     package init(address: Int, seed: UInt64, hosts: [Int], hasDisk: Bool, folder: String, environment: [String]) {
         self.address = address
@@ -59,6 +71,12 @@ extension HostSettings: WireCodable {
         for number in [capacity, sectorSize, spinLimit, lastProcessID, addedCallTime] { writer.integer(number) }
         writer.flag(isInteractive)
         writer.byte(fileSystem.rawValue)
+        writer.integer(processorCount)
+        writer.items(preemptions) { $1.encode(into: &$0) }
+        writer.integer(preemptions.firstIndex { $0 == haltingPreemption } ?? preemptions.count)
+        for flag in [takesSamples, reportsStalls] { writer.flag(flag) }
+        writer.items(privateFolders) { $0.text($1) }
+        writer.optionalText(initialFiles)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -72,5 +90,10 @@ extension HostSettings: WireCodable {
         addedCallTime = try reader.integer()
         isInteractive = try reader.flag()
         fileSystem = try reader.choice()
+        processorCount = try reader.integer()
+        for _ in 0..<(try reader.integer()) { preemptions.append(try Preemption(from: &reader)) }
+        haltingPreemption = preemptions.dropFirst(try reader.integer()).first
+        (takesSamples, reportsStalls) = try (reader.flag(), reader.flag())
+        (privateFolders, initialFiles) = try (reader.texts(), reader.optionalText())
     }
 }

@@ -33,6 +33,13 @@ package struct VirtualHost: Sendable {
     /// What each bit rot and each power failure has done so far.
     package var damage: [DiskDamage] { shared.steps(before: position).flatMap(\.response.damage) }
 
+    /// The preemptions so far, each with its thread.
+    package var preemptions: [(preemption: Preemption, thread: ThreadReport)] {
+        shared.steps(before: position).flatMap(\.response.events).compactMap {
+            if case .threads(.preempted(let preemption, let thread)) = $0 { (preemption, thread) } else { nil }
+        }
+    }
+
     /// Why this machine cannot run virtual hosts; `nil` if it can.
     package static let unavailableReason: String? = {
         var host = VirtualHost(

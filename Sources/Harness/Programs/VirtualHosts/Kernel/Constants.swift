@@ -2,6 +2,7 @@
 
 /// An error, as the negative result of a system call.
 enum Errno {
+    static let otherDevice: Int = -18
     static let permission: Int = -1, noEntry: Int = -2, noProcess: Int = -3, interrupted: Int = -4, io: Int = -5
     static let noReader: Int = -6, badDescriptor: Int = -9, again: Int = -11, access: Int = -13, fault: Int = -14
     static let invalid: Int = -22, noSpace: Int = -28, brokenPipe: Int = -32, notImplemented: Int = -38
@@ -17,7 +18,7 @@ enum Errno {
 
 enum Signal {
     static let kill: Int = 9, segmentationFault: Int = 11, pipe: Int = 13, alarm: Int = 14, terminate: Int = 15
-    static let child: Int = 17, resume: Int = 18, stop: Int = 19
+    static let child: Int = 17, resume: Int = 18, stop: Int = 19, quit: Int = 3, trap: Int = 5, abort: Int = 6
     /// `SIGCHLD`, `SIGCONT`, `SIGURG` and `SIGWINCH`.
     static let ignoredByDefault: Int = bit(17) | bit(18) | bit(23) | bit(28)
     /// The signals with which a program crashes.
@@ -79,6 +80,7 @@ enum Trace {
     static let resume: Int = 7, getRegisters: Int = 12, detach: Int = 17, resumeUntilCall: Int = 24
     static let setOptions: Int = 0x4200, getEventMessage: Int = 0x4201, peekSignals: Int = 0x4209
     static let getSignalMask: Int = 0x420a, setSignalMask: Int = 0x420b, getCallInformation: Int = 0x420e
+    static let singleStep: Int = 9, getVectorRegisters: Int = 14, getSignalInformation: Int = 0x4202
     /// Marks the stops at calls, follows forks, threads and `exec`, obeys the filter, and kills with the tracer.
     static let options: Int = 0x10_009f
     static let forkEvent: Int = 1, vforkEvent: Int = 2, cloneEvent: Int = 3, execEvent: Int = 4, filterEvent: Int = 7

@@ -13,6 +13,9 @@ struct FileStatus {
     let size: Int
     /// The major and minor number of a device.
     let deviceNumber: Int
+    /// When its content last changed, and when that or anything else did, in real nanoseconds since 1970.
+    let modificationDate: Int
+    let changeDate: Int
 
     private init?(_ call: (_ address: Int) -> Int) {
         var words = [Int](repeating: 0, count: 18)
@@ -23,6 +26,8 @@ struct FileStatus {
         permissions = words[3] & 0o7777
         deviceNumber = words[5]
         size = words[6]
+        modificationDate = words[11] &* Time.second &+ words[12]
+        changeDate = words[13] &* Time.second &+ words[14]
     }
 
     init?(descriptor: Int) { self.init { system(.fstat, descriptor, $0) } }
@@ -59,6 +64,16 @@ struct Path: Argument, Equatable, ExpressibleByStringInterpolation {
 
     /// The content of a small file; empty if it cannot be read.
     var content: [UInt8] { Descriptor(opening: self)?.read(at: 0, count: 1 << 16) ?? [] }
+
+    /// The content of a file of any length.
+    var wholeContent: [UInt8] {
+        guard let file = Descriptor(opening: self) else { return [] }
+        var bytes: [UInt8] = []
+        while case let part = file.read(at: bytes.count, count: max(1 << 16, bytes.count)), !part.isEmpty {
+            bytes += part
+        }
+        return bytes
+    }
 
     /// Creates or replaces a file, and returns whether that succeeded.
     @discardableResult

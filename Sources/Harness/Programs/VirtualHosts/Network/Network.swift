@@ -94,7 +94,9 @@ final class Network {
         socket.filler = descriptor.send([UInt8](zeros: descriptor.option(SocketOption.sendBuffer).field(at: 0) / 4 + 1))
         connectionCount += 1
         let link = Link(
-            TCPConnection(from: source, to: destination, number: connectionCount, isAccepting: false, at: now))
+            TCPConnection(
+                from: source, to: destination, number: connectionCount, isAccepting: false,
+                receiveBufferSize: socket.bufferSize(SocketOption.receiveBuffer), at: now))
         links.append(link)
         attach(link, to: socket, at: now)
         return 0
@@ -179,10 +181,11 @@ final class Network {
             link.tcp.receive(packet, at: now)
             if wasAccepting, link.tcp.state == .established { enqueue(link, at: listeners(), now) }
             update(link, at: now)
-        } else if packet.kind == .syn, !listeners().isEmpty {
+        } else if packet.kind == .syn, let listener = listeners().first {
             let link = Link(
                 TCPConnection(
-                    from: packet.destination, to: packet.source, number: packet.connection, isAccepting: true, at: now))
+                    from: packet.destination, to: packet.source, number: packet.connection, isAccepting: true,
+                    receiveBufferSize: listener.bufferSize(SocketOption.receiveBuffer), at: now))
             links.append(link)
             update(link, at: now)
         } else if packet.kind != .reset {

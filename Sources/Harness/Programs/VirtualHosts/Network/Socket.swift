@@ -54,9 +54,24 @@ final class Socket: VirtualFile {
     /// Whether closing the socket resets its connection.
     var resetsOnClose: Bool { number(of: SocketOption.linger) != 0 && value(of: SocketOption.linger).field(at: 4) == 0 }
 
+    /// The size that the program has set for a buffer of its connection, which Linux doubles.
+    func bufferSize(_ option: Int) -> Int {
+        min(max(2 * number(of: option), TCPConnection.bufferSizes.lowerBound), TCPConnection.bufferSizes.upperBound)
+    }
+
+    /// The pair holds bytes too, so the end that writes them must take fewer when the program asks for a small buffer.
+    func shrinkBuffer(_ option: Int, of writer: Descriptor?) {
+        guard isStream, case let size = bufferSize(option), size < TCPConnection.bufferSize else { return }
+        writer?.setOption(SocketOption.sendBuffer, size / 4)
+    }
+
     func applyOptions() {
+        guard let link else { return }
+        link.tcp.sendBufferSize = bufferSize(SocketOption.sendBuffer)
+        link.tcp.receiveBufferSize = bufferSize(SocketOption.receiveBuffer)
+        shrinkBuffer(SocketOption.receiveBuffer, of: end)
         // Probes within a host cannot fail, and would only keep a deadlock from being noticed.
-        guard let link, link.tcp.header.source.address != link.tcp.header.destination.address else { return }
+        guard link.tcp.header.source.address != link.tcp.header.destination.address else { return }
         let keepAlive = TCPConnection.KeepAlive(
             idle: max(number(of: SocketOption.keepIdle), 1) * Time.second,
             interval: max(number(of: SocketOption.keepInterval), 1) * Time.second,

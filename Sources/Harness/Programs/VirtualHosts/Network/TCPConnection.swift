@@ -16,9 +16,11 @@ package struct TCPConnection {
     }
 
     /// The size of each buffer, near Linux's default for a connection that has been used for a while.
-    private static let bufferSize: Int = 1 << 18
+    package static let bufferSize: Int = 1 << 18
     /// Larger than a real segment, so that a transfer takes fewer events.
     private static let segmentSize: Int = 1 << 14
+    /// With less than two segments, each round would wait for a delayed acknowledgement.
+    static let bufferSizes: ClosedRange<Int> = 2 * segmentSize...bufferSize
     /// The defaults of Linux: the delay of an acknowledgement, the bounds of the retransmission timeout, and the
     /// numbers of retransmissions of a SYN and of data.
     private static let acknowledgementDelay: Int = 40 * Time.millisecond
@@ -37,6 +39,8 @@ package struct TCPConnection {
     var keepAlive: KeepAlive?
     /// For how long data may stay unacknowledged, if the program has set that.
     var userTimeout: Int?
+    var sendBufferSize: Int = bufferSize
+    var receiveBufferSize: Int
 
     /// An empty packet to the peer.
     let header: Packet
@@ -61,7 +65,11 @@ package struct TCPConnection {
     private var timed: (end: Int, time: Int)?
 
     /// Opens a connection by sending a SYN, or by answering one.
-    package init(from local: Endpoint, to remote: Endpoint, number: Int, isAccepting: Bool, at now: Int) {
+    package init(
+        from local: Endpoint, to remote: Endpoint, number: Int, isAccepting: Bool, receiveBufferSize: Int = bufferSize,
+        at now: Int
+    ) {
+        self.receiveBufferSize = receiveBufferSize
         header = Packet(kind: .ack, source: local, destination: remote, connection: number)
         state = isAccepting ? .accepting : .connecting
         lastHeard = now
@@ -70,7 +78,7 @@ package struct TCPConnection {
     }
 
     /// How many more bytes ``write(_:)`` takes.
-    package var room: Int { state == .established && !isClosing ? Self.bufferSize - outbound.count : 0 }
+    package var room: Int { state == .established && !isClosing ? max(sendBufferSize - outbound.count, 0) : 0 }
 
     package mutating func write(_ bytes: [UInt8]) { outbound += bytes }
     package mutating func close() { isClosing = true }
@@ -158,7 +166,7 @@ package struct TCPConnection {
         if retransmitAt == nil, sent > acknowledged || !outbound.isEmpty {
             (retransmitAt, waitingSince) = (now + timeout, now)
         }
-        let hasOpened = received + Self.bufferSize - inbound.count - announcedWindowEnd >= Self.bufferSize / 2
+        let hasOpened = received + receiveBufferSize - inbound.count - announcedWindowEnd >= receiveBufferSize / 2
         if hasOpened || acknowledgeAt ?? .max <= now { send(.ack) }
         if hasSentEnd, acknowledged == sent, hasPeerClosed { end(nil) }
     }
@@ -174,7 +182,7 @@ package struct TCPConnection {
     private mutating func send(_ kind: Packet.Kind, at position: Int? = nil, count: Int = 0) {
         var packet = header
         (packet.kind, packet.sequence) = (kind, position ?? sent)
-        (packet.acknowledged, packet.window) = (received, max(Self.bufferSize - inbound.count, 0))
+        (packet.acknowledged, packet.window) = (received, max(receiveBufferSize - inbound.count, 0))
         if let position { packet.payload = Bytes(Array(outbound.dropFirst(position - acknowledged).prefix(count))) }
         (announcedWindowEnd, acknowledgeAt) = (received + packet.window, nil)
         packets.append(packet)

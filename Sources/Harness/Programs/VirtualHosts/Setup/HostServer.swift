@@ -49,7 +49,8 @@ package enum HostServer {
         do throws(SetupError) {
             try Namespaces.prepare(settings, owner)
             let tracer = try Tracer(settings)
-            mesh_interrupt_every_second()
+            mesh_catch_alarms()
+            tracer.restartTimer()
             channel.send(HostResponse())
             while let request: HostRequest = channel.receive() { channel.send(tracer.step(request)) }
         } catch {

@@ -19,6 +19,12 @@ enum Namespaces {
         try SetupError.check(system(.sethostname, name, name.utf8.count), "set the host name")
         try replaceConfiguration(settings)
         if settings.hasDisk { try mountDisk(settings) }
+        if !settings.privateFolders.isEmpty {
+            // Copying the initial files needs the rest of /proc.
+            try mountMemory(at: "/proc/sys")
+            try Overlays.mount(settings, in: "/proc/sys")
+            unmount("/proc/sys")
+        }
         let withoutProgramsAndDevices = 14
         try SetupError.check(system(.mount, "proc", "/proc", "proc", withoutProgramsAndDevices), "mount /proc")
         if settings.lastProcessID > 0 { Path("/proc/sys/kernel/ns_last_pid").write("\(settings.lastProcessID)") }

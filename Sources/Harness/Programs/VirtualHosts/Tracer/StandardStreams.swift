@@ -40,6 +40,8 @@ struct StandardStreams {
         return [pipes[0].0, pipes[1].1, pipes[2].1]
     }
 
+    mutating func reportAssertions(in file: FileID) { outputs[file] = (0, .assertions) }
+
     /// Writes as much of the pending input as the pipe takes.
     mutating func pumpInput() {
         guard requestedInput == nil, let pipe = inputPipe else { return }
@@ -51,6 +53,14 @@ struct StandardStreams {
 }
 
 extension Tracer {
+    /// Opens ``HostSettings/assertionsFile`` on a host without a disk, where no such file exists.
+    func openAssertions(_ thread: TracedThread) -> Int {
+        let closeOnExec = 1
+        let number = execute(thread, .memfd_create, [scratch([0], for: thread), closeOnExec])
+        if number >= 0, let file = thread.descriptor(number)?.status { streams.reportAssertions(in: file.id) }
+        return number
+    }
+
     func provideInput(_ bytes: [UInt8]) {
         streams.pendingInput += bytes
         if bytes.isEmpty { streams.hasInputEnded = true }

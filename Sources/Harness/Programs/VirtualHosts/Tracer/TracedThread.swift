@@ -1,3 +1,5 @@
+import MeshCore
+
 /// A process of a host.
 final class TracedProcess {
     let id: Int
@@ -16,6 +18,15 @@ final class TracedProcess {
     var isStopped: Bool = false
     var processorTime: Int = 0
     var timerCount: Int = 0
+    /// Its name and number in a ``Preemption``, and how many threads have had a number.
+    var program: String = ""
+    var number: Int = 0
+    var threadCount: Int = 0
+    var plans: [Plan] = []
+    var code: CodeMap = CodeMap()
+    /// While samples are taken: its own functions, and the first byte of each, which a trap may have replaced.
+    var functions: FunctionTable = FunctionTable()
+    var traps: [Int: UInt8] = [:]
 
     init(id: Int) {
         self.id = id
@@ -107,6 +118,21 @@ final class TracedThread {
     var mayHaveSignal: Bool = false
     /// How many calls in a row have only looked at the clock, polled in vain or yielded.
     var idleCalls: Int = 0
+    /// Its position among the threads that its program has started, from 1.
+    var number: Int = 0
+    var callCount: Int = 0
+    var lastCallTime: Int = 0
+    /// The time before which it does not run.
+    var lateUntil: Int = 0
+    /// Its ``callCount`` when it last lost the processor between two calls, or was reported for keeping it.
+    var callsAtInterruption: Int?
+    /// The addresses in its debug registers.
+    var breakpoints: [Int] = []
+    /// If it has blocked in a loop: the ``registerDigest`` before each instruction of a round.
+    var idleRound: [UInt64] = []
+    /// Whether the tracer has sent it a `SIGSTOP`, to look at it, that has yet to arrive.
+    var isInterrupted: Bool = false
+    private(set) var lastRequest: Int = Trace.resume
 
     /// A `user_regs_struct`, and after it a `ptrace_syscall_info`.
     private let registers: Buffer = Buffer(count: 216 + 80)
@@ -133,6 +159,25 @@ final class TracedThread {
 
     var arguments: [Int] { (0..<6).map { self[$0] } }
 
+    func register(_ position: Int) -> Int { registers[position] }
+
+    /// A digest of the general registers, without what only tells how the thread has stopped.
+    var registerDigest: UInt64 {
+        let (flags, tracingFlags) = (18, 0x1_0100)
+        var digest: Digest = Digest()
+        for position in 0...Register.rsp.rawValue where position != Register.callNumber.rawValue {
+            digest.mix(position == flags ? registers[position] & ~tracingFlags : registers[position])
+        }
+        return digest.value
+    }
+
+    /// The registers of x87 and SSE.
+    var vectorRegisters: [UInt8] {
+        let state: Buffer = Buffer([UInt8](zeros: 512))
+        system(.ptrace, Trace.getVectorRegisters, id, 0, state)
+        return Array(state.prefix(416).dropFirst(32))
+    }
+
     func loadRegisters() {
         system(.ptrace, Trace.getRegisters, id, 0, registers)
         changedRegisters = 0
@@ -143,6 +188,7 @@ final class TracedThread {
         let (start, size) = (27, 80)
         system(.ptrace, Trace.getCallInformation, id, size, registers.address + 8 * start)
         self[.rip] = registers[start + 1]
+        self[.rsp] = registers[start + 2]
         self[.callNumber] = registers[start + 3]
         self[.rax] = Errno.notImplemented
         for index in 0..<6 { self[index] = registers[start + 4 + index] }
@@ -157,7 +203,14 @@ final class TracedThread {
             changedRegisters &= changedRegisters - 1
         }
         system(.ptrace, request, id, 0, signal)
-        signal = 0
+        (signal, lastRequest) = (0, request)
+    }
+
+    /// Skips the call at which the thread has stopped, and makes it enter that call again.
+    func rewindCall() {
+        self[.rax] = self[.callNumber]
+        self[.callNumber] = -1
+        self[.rip] -= 2
     }
 
     /// Returns the word that a request of `ptrace` reads; `nil` if the thread has been killed.
@@ -227,7 +280,8 @@ final class TracedThread {
     func pendingSignals(ofProcess: Bool) -> Int {
         let entries = Buffer(count: 128 * 32)
         let count = system(.ptrace, Trace.peekSignals, id, [0, (ofProcess ? 1 : 0) | 32 << 32], entries)
-        return (0..<max(count, 0)).reduce(0) { $0 | Signal.bit(entries[$1 * 16].int32) }
+        let pending = (0..<max(count, 0)).reduce(0) { $0 | Signal.bit(entries[$1 * 16].int32) }
+        return isInterrupted && !ofProcess ? pending & ~Signal.bit(Signal.stop) : pending
     }
 
     var blockedSignals: Int {
@@ -238,11 +292,17 @@ final class TracedThread {
     var hasDeliverableSignal: Bool {
         let pending = pendingSignals(ofProcess: false) | pendingSignals(ofProcess: true)
         guard pending != 0 else { return false }
+        let (ignored, caught) = signalActions
+        return pending.has(~blockedSignals & ~ignored & ~(Signal.ignoredByDefault & ~caught))
+    }
+
+    /// The signals that its process ignores, and those that it has handlers for.
+    var signalActions: (ignored: Int, caught: Int) {
         let lines = Path("/proc/\(id)/status").content.split(separator: 10)
         func signals(_ label: String) -> Int {
             let digits = lines.first { $0.starts(with: label.utf8) }?.suffix(16) ?? []
             return Int(truncatingIfNeeded: UInt64(Array(digits).text, radix: 16) ?? 0)
         }
-        return pending.has(~blockedSignals & ~signals("SigIgn") & ~(Signal.ignoredByDefault & ~signals("SigCgt")))
+        return (signals("SigIgn"), signals("SigCgt"))
     }
 }

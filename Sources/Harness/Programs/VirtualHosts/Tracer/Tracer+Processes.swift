@@ -1,6 +1,8 @@
 /// The life of processes and threads: start, `fork`, `exec` and exit.
 extension Tracer {
     private static let allChildren: Int = 0x4000_0000
+    /// Takes the place of a status if the tracer has stopped the thread.
+    static let interruption: Int = -1
 
     /// Starts a shell, whose first call stops for the scheduler.
     func launch(_ number: Int, _ arguments: [String]) {
@@ -37,6 +39,11 @@ extension Tracer {
         if process.threads.isEmpty { processes.append(process) }
         process.threads.append(thread)
         threads.append(thread)
+        process.threadCount += 1
+        (thread.number, thread.lastCallTime) = (process.threadCount, now)
+        if process.threadCount == 1 { didName(process) }
+        if settings.takesSamples { restartTimer() }
+        noteActivity()
     }
 
     private func waitForStart(of id: Int) -> Bool {
@@ -55,6 +62,7 @@ extension Tracer {
         }
         let process = TracedProcess(id: id)
         (process.name, process.clockAddress) = (parent.process.name, parent.process.clockAddress)
+        (process.functions, process.traps) = (parent.process.functions, parent.process.traps)
         add(thread: id, to: process)
         guard isVfork else { return }
         process.vforkParent = parent
@@ -66,6 +74,8 @@ extension Tracer {
         let process = thread.process
         for other in process.threads where other !== thread { remove(other) }
         process.name = Array(Path("/proc/\(process.id)/comm").content.dropLast()).text
+        didName(process)
+        if settings.takesSamples { restartTimer() }
         process.vforkParent.take()?.wait = nil
         timers.removeAll { $0.process === process && $0.id != nil }
         let longMode = 0x33
@@ -73,10 +83,11 @@ extension Tracer {
         var address = thread[.rsp] + 8 * (thread.readWord(thread[.rsp]) + 2)
         while thread.readWord(address) != 0 { address += 8 }
         let vector = thread.read(address + 8, 512)
-        let (randomEntry, vdsoEntry) = (25, 33)
+        let (startEntry, randomEntry, vdsoEntry) = (9, 25, 33)
         for offset in stride(from: 0, to: vector.count, by: 16).prefix(while: { vector.field(at: $0) != 0 }) {
             let value = vector.field(at: offset + 8)
             if vector.field(at: offset) == randomEntry { thread.write(entropy.bytes(16), at: value) }
+            if vector.field(at: offset) == startEntry, settings.takesSamples { setTraps(in: thread, entry: value) }
             guard vector.field(at: offset) == vdsoEntry else { continue }
             process.clockAddress = attachClock(to: thread, at: value)
             thread.write([UInt8](words: [process.clockAddress]), at: address + 16 + offset)
@@ -127,34 +138,33 @@ extension Tracer {
     }
 
     /// Waits until a running thread stops, and returns its status; `nil` if it has ended or never stops.
-    func waitForStop(of thread: TracedThread) -> Int? {
-        var seconds = 0
-        var processorTimeAtFirst = 0
+    ///
+    /// - Parameter isWatched: Whether the thread runs its own code, and may be stopped with ``interruption``.
+    func waitForStop(of thread: TracedThread, isWatched: Bool = false) -> Int? {
         while thread.isAlive {
             guard let (id, status) = nextStatus() else {
-                let (isRunning, processorTime) = Self.activity(of: thread)
-                if seconds == 0 { processorTimeAtFirst = processorTime }
-                seconds += 1
-                // A thread on a busy machine may run only a part of the time.
-                guard (isRunning ? processorTime - processorTimeAtFirst : seconds) >= settings.spinLimit else {
-                    continue
+                if watchRunning(thread, mayInterrupt: isWatched), !thread.isInterrupted {
+                    thread.isInterrupted = system(.tkill, thread.id, Signal.stop) == 0
                 }
-                let activity = isRunning ? "ran without a system call" : "was blocked in a call that is not simulated"
-                fail(
-                    "thread \(thread.id) of \(thread.process.name) \(activity) for \(settings.spinLimit)s of real time")
-                thread.isAlive = false
-                return nil
+                guard thread.isAlive else { return nil }
+                continue
             }
             if status >> 16 == Trace.execEvent { thread.id = id }
             if status & 0xff != 0x7f { continue }
-            if id == thread.id { return status }
-            earlyChildren.insert(id)
+            guard id == thread.id else {
+                earlyChildren.insert(id)
+                continue
+            }
+            guard thread.isInterrupted, status >> 8 == Signal.stop else { return status }
+            thread.isInterrupted = false
+            if isWatched { return Self.interruption }
+            thread.resume(thread.lastRequest)
         }
         reapKilledProcesses()
         return nil
     }
 
-    /// Waits for any thread to stop or end; `nil` after about a second.
+    /// Waits for any thread to stop or end; `nil` at the next tick of the timer.
     private func nextStatus() -> (id: Int, status: Int)? {
         let (id, status) = Int.reading { system(.wait4, -1, $0, Self.allChildren) }
         guard id != Errno.interrupted else { return nil }
@@ -163,15 +173,9 @@ extension Tracer {
         return (id, status)
     }
 
-    /// Whether a thread is running, and its processor time in seconds.
-    private static func activity(of thread: TracedThread) -> (isRunning: Bool, processorTime: Int) {
-        let fields = ProcFiles.statusFields(Path("/proc/\(thread.id)/task/\(thread.id)/stat").content)
-        guard fields.count > 14 else { return (false, 0) }
-        return (["R", "D"].contains(fields[2]), ((Int(fields[13]) ?? 0) + (Int(fields[14]) ?? 0)) / 100)
-    }
-
     private func remove(_ thread: TracedThread) {
         (thread.isAlive, thread.wait) = (false, nil)
+        noteActivity()
         threads.removeAll { $0 === thread }
         thread.process.threads.removeAll { $0 === thread }
     }

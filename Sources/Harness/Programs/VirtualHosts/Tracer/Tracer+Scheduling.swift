@@ -42,7 +42,7 @@ extension Tracer {
         while stops.isEmpty {
             wakeThreads()
             ready.removeAll(keepingCapacity: true)
-            for thread in threads where thread.wait == nil && !thread.process.isStopped { ready.append(thread) }
+            for thread in threads where canRun(thread) { ready.append(thread) }
             if !ready.isEmpty {
                 guard now < end, !isHalted else { return now }
                 let preferred = preferredThread.take().flatMap { thread in ready.first { $0 === thread } }
@@ -58,8 +58,13 @@ extension Tracer {
         return start
     }
 
-    private var nextDeadline: Int? {
+    func canRun(_ thread: TracedThread) -> Bool {
+        thread.wait == nil && !thread.process.isStopped && thread.lateUntil <= now
+    }
+
+    var nextDeadline: Int? {
         var next = network.nextDeadline
+        for thread in threads where thread.lateUntil > now { next = min(next, thread.lateUntil) }
         for thread in threads where thread.wait != nil {
             if let deadline = thread.call.deadline { next = min(next, clock.time(of: deadline)) }
         }
@@ -108,8 +113,9 @@ extension Tracer {
         defer { if !stops.isEmpty { interruptedSlice = rest } }
         mayHaveChangedFiles = true
         while rest.steps > 0, stops.isEmpty {
-            guard thread.isAlive, thread.wait == nil, !thread.process.isStopped, !isHalted, now < end else { return }
+            guard thread.isAlive, canRun(thread), !isHalted, now < end else { return }
             guard preferredThread == nil || preferredThread === thread else { return }
+            if !thread.process.plans.isEmpty, delayIfDue(thread) { return }
             if !thread.hasPendingCall {
                 resume(thread)
             } else if thread.call.wasExecuted {
@@ -125,8 +131,12 @@ extension Tracer {
     /// Runs a thread until its next stop.
     private func resume(_ thread: TracedThread) {
         clock.limit = now + Self.clockAllowance
+        watch = RunWatch()
+        if !thread.process.plans.isEmpty || !thread.breakpoints.isEmpty { setBreakpoints(of: thread) }
+        let round: StepResult = thread.idleRound.isEmpty ? .refused : repeatIdleRound(of: thread)
+        guard round != .done else { return }
         if !thread.repeatsCall { progress += 1 }
-        guard let status = nextStop(of: thread) else { return }
+        guard let status = nextStop(of: thread, after: round) else { return }
         switch status >> 16 {
         case Trace.filterEvent: beginCall(of: thread)
         case Trace.execEvent: didExecute(thread)
@@ -136,19 +146,41 @@ extension Tracer {
         }
     }
 
-    /// Runs a thread through the calls that are only observed, and returns the status of its next other stop.
-    private func nextStop(of thread: TracedThread) -> Int? {
-        var count = 0
-        while true {
-            thread.resume(Trace.resume)
-            guard let status = waitForStop(of: thread) else { return nil }
+    /// Runs a thread through the stops that the program does not notice, and returns the status of its next other one.
+    ///
+    /// Returns `nil` if it has ended, is preempted or spins.
+    private func nextStop(of thread: TracedThread, after first: StepResult) -> Int? {
+        var (count, last) = (0, first)
+        while last != .done {
+            guard let status = advance(thread, after: last) else { return nil }
+            last = .refused
             let isCall = status >> 16 == Trace.filterEvent
             if isCall { thread.loadCall() } else { thread.loadRegisters() }
-            guard isCall, count < Self.observedLimit, let call = SystemCall(rawValue: thread[.callNumber]),
-                observe(call, thread)
-            else { return status }
-            count += 1
+            if status == Self.interruption {
+                last = examine(thread)
+            } else if !thread.breakpoints.isEmpty, trap(status, of: thread) == .breakpoint {
+                last = didHitBreakpoint(thread)
+            } else if status >> 8 == Signal.trap, let result = didHitTrap(thread) {
+                last = result
+            } else if isCall, thread.isInterrupted {
+                // The signal could cut the call short.
+                thread.rewindCall()
+            } else {
+                guard isCall, count < Self.observedLimit, let call = SystemCall(rawValue: thread[.callNumber]),
+                    observe(call, thread)
+                else { return status }
+                count += 1
+                watch = RunWatch()
+            }
         }
+        return nil
+    }
+
+    /// Resumes a thread and waits for it, unless single steps have already led to a stop.
+    private func advance(_ thread: TracedThread, after last: StepResult) -> Int? {
+        if case .stopped(let status) = last { return status }
+        thread.resume(Trace.resume)
+        return waitForStop(of: thread, isWatched: true)
     }
 
     private func beginCall(of thread: TracedThread) {
@@ -167,10 +199,14 @@ extension Tracer {
         busyCalls += 1
         digest.mix(now)
         digest.mix(thread.id << 16 | thread[.callNumber] & 0xffff)
+        (callCount, thread.callCount, thread.lastCallTime) = (callCount + 1, thread.callCount + 1, now)
+        if settings.takesSamples { sampleCall(of: thread) }
+        if conditions.preempts { planAtRandom(after: thread) }
     }
 
     /// Returns `false` if a stop has left a part of this step of the thread for later.
     private func handleCall(of thread: TracedThread) -> Bool {
+        watch = RunWatch()
         let access = watchedAccess(of: thread)
         if let access, !begin(access, of: thread) { return false }
         let idleCalls = thread.idleCalls
@@ -203,9 +239,7 @@ extension Tracer {
     /// Makes a thread enter a call again that the kernel has answered with "not yet".
     private func repeatCall(of thread: TracedThread) {
         guard !interruptIfSignalled(thread) else { return resume(thread) }
-        thread[.rax] = thread[.callNumber]
-        thread[.callNumber] = -1
-        thread[.rip] -= 2
+        thread.rewindCall()
         (thread.hasPendingCall, thread.repeatsCall) = (false, true)
     }
 

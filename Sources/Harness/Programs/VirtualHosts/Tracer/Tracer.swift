@@ -23,6 +23,8 @@ final class Tracer {
     var entropy: RandomStream
     var events: [HostEvent] = []
     var digest: Digest = Digest()
+    /// When the last random preemption was planned.
+    var lastPlanTime: Int = 0
     /// Whether no thread may run in the rest of this step.
     var isHalted: Bool = false
     /// The stops at disk calls that are still to be reported, one per step; no thread runs until then.
@@ -50,6 +52,17 @@ final class Tracer {
     let readyEvents: Buffer = Buffer(count: 12 * 1_024)
     /// The limit on open files that programs get.
     let fileLimit: Buffer = Buffer(count: 16)
+    /// How many processes have had each name.
+    var programCounts: [String: Int] = [:]
+    /// Those of the settings, and of later actions.
+    var preemptions: [Preemption]
+    var preempting: RandomStream
+    var sampler: Sampler = Sampler()
+    /// Concerns the thread that runs.
+    var watch: RunWatch = RunWatch()
+    var callCount: Int = 0
+    var lastActivity: Mark = Mark()
+    var lastCycleSearch: Mark = Mark()
     private var damage: [DiskDamage] = []
     private var leaks: Set<String> = []
     private var hasFailed: Bool = false
@@ -60,6 +73,8 @@ final class Tracer {
         files = try VirtualFiles()
         scheduling = RandomStream(seed: settings.seed, purpose: 1)
         entropy = RandomStream(seed: settings.seed, purpose: 2)
+        preemptions = settings.preemptions
+        preempting = RandomStream(seed: settings.seed, purpose: 8)
         network = Network(address: settings.address, seed: settings.seed)
         disk = settings.hasDisk ? Disk(settings) : nil
         streams = StandardStreams(settings)
@@ -78,6 +93,7 @@ final class Tracer {
     var now: Int { clock.now }
 
     func step(_ request: HostRequest) -> HostResponse {
+        if conditions.preempts, !request.conditions.preempts { dropRandomPlans() }
         conditions = request.conditions
         disk?.conditions = conditions
         network.faults.active = conditions.transferFaults
@@ -88,6 +104,7 @@ final class Tracer {
         isHalted = hasFailed
         for action in request.actions { perform(action) }
         let wakeTime = run(from: request.time)
+        if settings.reportsStalls { reportStall() }
         defer { events = [] }
         // A fault comes first, because it may explain an exit.
         events.insert(contentsOf: (disk?.takeFaults() ?? []).map { .fault($0) }, at: 0)
@@ -125,6 +142,9 @@ final class Tracer {
             let byte = corrupt(matching: pattern)
             events.append(.corrupted(path: byte?.path, offset: byte?.offset ?? 0))
         case .detach: detach()
+        case .describeThreads: describeThreads()
+        case .dumpStacks(let id): dumpStacks(of: id)
+        case .preempt(let preemption): add(preemption)
         case .terminateAll: terminateAll()
         case .killProcess(let text): killProcess(containing: text)
         }
@@ -150,6 +170,8 @@ final class Tracer {
     private func detach() {
         for thread in threads {
             if thread.hasPendingCall, !thread.call.wasExecuted { thread.finishCall(Errno.interrupted) }
+            thread.process.plans = []
+            setBreakpoints(of: thread)
             system(.tkill, thread.id, Signal.stop)
             thread.resume(Trace.detach)
         }

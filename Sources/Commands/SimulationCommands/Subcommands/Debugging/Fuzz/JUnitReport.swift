@@ -27,10 +27,10 @@ enum JUnitReport {
         }
     }
 
-    private static func document(counts: String, _ body: [String]) -> String {
+    static func document(named name: String = "mesh fuzz", counts: String, _ body: [String]) -> String {
         let head = [
             "<?xml version=\"1.0\" encoding=\"UTF-8\"?>", "<testsuites \(counts)>",
-            "  <testsuite name=\"mesh fuzz\" \(counts)>",
+            "  <testsuite name=\"\(name)\" \(counts)>",
         ]
         return (head + body + ["  </testsuite>", "</testsuites>", ""]).joined(separator: "\n")
     }
@@ -138,7 +138,7 @@ enum JUnitReport {
         }
     }
 
-    private static func test(_ className: String, _ name: String, _ result: String) -> String {
+    static func test(_ className: String, _ name: String, _ result: String) -> String {
         """
             <testcase classname="\(escaped(className))" name="\(escaped(name))" time="0">
               \(result)
@@ -153,5 +153,5 @@ enum JUnitReport {
         return test(file ?? "drawn worlds", name, "\(head)\(escaped(text))</failure>")
     }
 
-    private static func escaped(_ text: String) -> String { SVGText.escaped(text, keepsLines: true) }
+    static func escaped(_ text: String) -> String { SVGText.escaped(text, keepsLines: true) }
 }

@@ -1,0 +1,99 @@
+import Foundation
+import MeshCore
+import ProcessSimulation
+import VirtualHosts
+
+/// What one run of `mesh run` has done.
+struct RunResult: Sendable {
+    /// The lines with which Go, Gradle, Bazel, Turborepo and Nx report the result of an earlier run.
+    private static let cacheMarks: [(start: String, end: String)] = [
+        ("ok  \t", "\t(cached)"), ("> Task", ":test UP-TO-DATE"), ("> Task", ":test FROM-CACHE"),
+        ("//", "(cached) PASSED"), ("", "cache hit, replaying"), ("", "existing outputs match the cache"),
+    ]
+
+    var status: Int32 = 0
+    /// Why the run has failed or ended, unless the program's status says it.
+    var reason: String?
+    /// Whether its threads wait for what will not happen.
+    var isStuck: Bool = false
+    /// The threads and their stacks, if they were asked for.
+    var explanation: [String] = []
+    /// The output that has not been printed.
+    var output: [(stream: HostEvent.Stream, bytes: [UInt8])] = []
+    var calls: [String] = []
+    var preemptions: [(preemption: Preemption, thread: ThreadReport)] = []
+    /// A loop that needs time slices, for which the run was abandoned.
+    var loop: Preemption?
+    /// The pause that the first long computation lacks.
+    var missingPause: Preemption?
+    var profile: Profile
+    var changes: FileChanges = FileChanges()
+    /// The assertions that some run must satisfy, and whether this one has.
+    private(set) var marks: [String: Bool] = [:]
+    private(set) var brokenAssertion: String?
+    private var assertionText: [UInt8] = []
+
+    private let program: String
+
+    init(program: String, processorCount: Int) {
+        (self.program, profile) = (program, Profile(processorCount: processorCount))
+    }
+
+    var text: String { String(decoding: output.flatMap(\.bytes), as: UTF8.self) }
+
+    /// A line of the output that shows that a test runner has not run its tests.
+    var cachedLine: String? {
+        let lines: [String] = text.split(separator: "\n").map(String.init)
+        // A build that has nothing to do is usual before a test, so it counts only if it is the whole command.
+        if program == "make", lines.count == 1, lines[0].hasSuffix("' is up to date.") { return lines[0] }
+        return lines.first { line in
+            Self.cacheMarks.contains { line.hasPrefix($0.start) && line.contains($0.end) }
+        }
+    }
+
+    /// Whether `make` has built something while other files were dated later, so that it may have skipped a step.
+    var mayBeStale: Bool { text.contains("Clock skew detected") && !changes.isEmpty }
+
+    /// The lines that say why it has ended, and what may be to blame besides the program.
+    var remarks: [String] {
+        let advice: String = "a thread has computed for long, in no virtual time; to let others run, add --preempt "
+        return [reason, missingPause.map { advice + $0.text }].compactMap { $0.map { "mesh: \($0)" } }
+    }
+
+    func failsLike(_ other: RunResult) -> Bool {
+        status == other.status && isStuck == other.isStuck && loop == nil
+            && (missingPause == nil || other.missingPause != nil)
+            && (brokenAssertion == nil) == (other.brokenAssertion == nil)
+    }
+
+    /// Takes the stacks of a run that is stuck; Java knows the owners of locks that the kernel does not see.
+    mutating func takeStacks(_ lines: [String]) {
+        explanation = lines
+        guard lines.contains(where: { $0.contains("Java-level deadlock") }) else { return }
+        (status, reason) = (ExitStatus.failure.rawValue, "some threads wait for each other forever")
+    }
+
+    func printOutput() {
+        for (stream, bytes) in output {
+            Terminal.write(Data(bytes), to: stream == .error ? .standardError : .standardOutput)
+        }
+    }
+
+    /// Takes what an SDK of Antithesis has written.
+    mutating func takeAssertions(_ bytes: [UInt8]) {
+        let lines: [ArraySlice<UInt8>] = (assertionText + bytes).split(separator: 10, omittingEmptySubsequences: false)
+        assertionText = Array(lines.last ?? [])
+        for line in lines.dropLast() {
+            guard let assertion = Assertion(Array(line)) else {
+                guard line.firstRange(of: "antithesis_assert".utf8) != nil else { continue }
+                brokenAssertion = brokenAssertion ?? "an assertion cannot be read"
+                continue
+            }
+            if let isSatisfied = assertion.isMarkSatisfied {
+                marks[assertion.message] = isSatisfied || marks[assertion.message] == true
+            }
+            guard assertion.isViolated, brokenAssertion == nil else { continue }
+            brokenAssertion = "the assertion \"\(assertion.message)\" fails\(assertion.details)"
+        }
+    }
+}

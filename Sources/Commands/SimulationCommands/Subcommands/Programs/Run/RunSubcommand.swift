@@ -1,0 +1,113 @@
+import Foundation
+import MeshCore
+import Scenarios
+import VirtualHosts
+
+/// `mesh run`: runs one command under virtual time.
+enum RunSubcommand {
+    static let definition: Subcommand = Subcommand(
+        name: "run",
+        group: .customProtocols,
+        summary: "run any Linux program under virtual time, with seeded randomness and order of threads",
+        operands: "-- COMMAND...",
+        options: [
+            Option(name: "--seed", value: "N|A..B", summary: "the seed, or seeds to try until one fails (default: 1)"),
+            Option(name: "--cpus", value: "N", summary: "the processors that the program sees (default: 1, or varied)"),
+            Option(name: "--date", value: "DATE", summary: "the date at the start, in UTC (default: 2020, or varied)"),
+            Option(
+                name: "--max-delay", value: "T",
+                summary: "how late the threads of a run may be in total; 0s for no preemptions (default: 2s)"),
+            Option(
+                name: "--preempt", value: "POINT", summary: "preempt a thread here, and nowhere else",
+                isRepeatable: true),
+            Option(name: "--isolate", value: nil, summary: "with one seed: discard the changes to files"),
+            Option(name: "--files", value: "FOLDER", summary: "the same, from the files that a range has saved"),
+            Option(name: "--in-place", value: nil, summary: "run the seeds one after the other, on the real files"),
+            Option(name: "--jobs", value: "N", summary: "run N seeds in parallel (default: one per core)"),
+            Option(name: "--junit", value: "FILE.xml", summary: "write the result in the JUnit format, for CI"),
+            Option(name: "--until", value: "T", summary: "stop at this virtual time, such as 5s"),
+            Option(name: "--attach", value: nil, summary: "with --until: keep the stopped processes for a debugger"),
+            Option(name: "--calls", value: nil, summary: "print each simulated system call to standard error"),
+            Option(name: "--verify", value: nil, summary: "run twice, and show the first call that differs"),
+            Option(
+                name: "--spin-limit", value: "T",
+                summary: "the real time for which a thread may run without a system call (default: 10s)"),
+        ],
+        details: """
+            The program and its children run one thread at a time, on a host without a network. The same command
+            line and files give the same output. With one seed, the output and the exit status are the program's.
+            A range also preempts threads between system calls, and varies the date and the processors. Each of its
+            seeds starts from the same files. It shrinks the first failure, and prints a command that repeats it.
+            This is not a sandbox. It needs Linux on x86-64; see docs/guides/flaky-tests.md.
+            """,
+        exitStatuses: [
+            .success: "the program succeeded with every seed",
+            .failure: "a deadlock, or a broken assertion; a program that fails passes on its own status",
+            .usage: "invalid arguments, or this machine cannot simulate processes",
+            .unknown: "the program does not end, or a test runner has only repeated a cached result",
+            .notDeterministic: "--verify found a difference",
+            .interrupted: "interrupted by Ctrl-C",
+        ],
+        examples: [
+            ("mesh run -- sh -c 'sleep 3600; date'", "an hour in a few milliseconds"),
+            ("mesh run --seed 1..100 -- python3 test_queue.py", "find a seed with which a flaky test fails"),
+            ("mesh run --seed 17 --until 2s --attach -- ./server", "stop after two seconds, for gdb"),
+        ],
+        operandKind: .wordAndFiles([]),
+        run: { try run($0) })
+
+    private static func run(_ arguments: Arguments) throws -> ExitStatus {
+        guard !arguments.operands.isEmpty else {
+            throw UsageError("\"mesh run\" needs a command", hint: "write \"mesh run --seed 1 -- COMMAND\"")
+        }
+        if arguments.operands[0].hasSuffix(".mesh") {
+            throw UsageError("\"mesh run\" takes a program", hint: "run a scenario with \"mesh replay\"")
+        }
+        let options: RunOptions = try RunOptions(arguments)
+        if let reason = VirtualHost.unavailableReason { throw UsageError(reason) }
+        // An earlier report must not pass for that of a run which is killed.
+        if let path = options.junit { try JUnitReport.invalidate(["--junit", path]) }
+        let owner: NSNumber? = try? FileManager.default.attributesOfItem(atPath: ".")[.ownerAccountID] as? NSNumber
+        if geteuid() == 0, let owner, owner.intValue != 0 {
+            Terminal.error(
+                "warning: this folder belongs to user \(owner), and on a virtual host root has no rights to it")
+        }
+        var command: SimulatedCommand = SimulatedCommand(options)
+        if options.isolates, let reason = command.isolate() {
+            guard options.seeds.count > 1, options.files == nil else { throw UsageError(reason) }
+            Terminal.error("warning: \(reason); each seed finds the files that the last one has changed")
+        }
+        var search: SeedSearch = SeedSearch(command)
+        let status: Int32 = options.seeds.count > 1 ? try search.run() : try runOnce(command)
+        if status != 0 { exit(status) }
+        return .success
+    }
+
+    private static func runOnce(_ command: SimulatedCommand) throws -> Int32 {
+        let (options, seed) = (command.options, command.options.seeds[0])
+        let variation: Variation = options.planner.plan(seed: seed, index: 0).variation
+        var (line, report) = (StatusLine(), RunReport())
+        let result: RunResult = command.run(seed: seed, variation, .init(printsAtOnce: true, explainsDeadlock: true)) {
+            if let time = $0 {
+                line.show { _ in "seed \(seed), \(Units.rounded(.nanoseconds(Int64(time))))" }
+            } else {
+                line.clear()
+            }
+            return true
+        }
+        line.clear()
+        if options.verifies, let difference = command.difference(from: result, seed: seed, variation) {
+            return try report.end(.notDeterministic, difference, options)
+        }
+        for unused in variation.preemptions
+        where unused.delay != nil && !result.preemptions.contains(where: { $0.preemption == unused }) {
+            Terminal.error("warning: no thread has reached \(unused.text); was the program built anew?")
+        }
+        guard result.status == 0 else {
+            let lines: [String] = result.remarks + result.explanation
+            return try report.fail(FailingSeed(seed: seed, variation, result), lines, command)
+        }
+        report.passedCount = 1
+        return try report.pass(options)
+    }
+}

@@ -1,0 +1,9 @@
+/// What a run depends on besides its seed and its files.
+package struct Variation: Equatable, Sendable {
+    package var processorCount: Int = 1
+    /// The date at time 0, in nanoseconds since 1970.
+    package var date: Int = HostConditions().epoch
+    package var preemptions: [Preemption] = []
+
+    package init() {}
+}

@@ -1,0 +1,99 @@
+/// The functions of an executable that are the program's own, as opposed to those of its language.
+///
+/// It reads the symbol table of ELF, or that of Go, which `go test` keeps when it strips the other.
+struct FunctionTable {
+    /// The first parts of the paths of Go's standard packages, and the names that its compiler makes.
+    private static let goPackages: Set<Substring> = Set(
+        """
+        archive bufio bytes cmd cmp compress container context crypto database debug embed encoding errors expvar flag \
+        fmt go hash html image index internal io iter log maps math mime net os path plugin reflect regexp runtime \
+        slices sort strconv strings sync syscall testing text time type unicode unique vendor weak
+        """.split(separator: " "))
+    /// How the mangled names of the standard libraries of C++ and Rust, and of the C runtime, begin.
+    private static let libraryPrefixes: [String] = [
+        "_ZNSt", "_ZNKSt", "_ZSt", "_ZNSa", "_ZN9__gnu", "_ZNK9__gnu", "_ZN3std", "_ZN4core", "_ZN5alloc", "_ZN4test",
+        "_ZN7getopts", "_ZN9hashbrown", "_ZN5gimli", "__", "_start", "_init", "_fini",
+    ]
+    /// A larger file takes longer to read than a test to run.
+    private static let sizeLimit: Int = 1 << 28
+
+    /// Their addresses in the process, in ascending order.
+    private(set) var functions: [Range<Int>] = []
+
+    init() {}
+
+    /// - Parameter entry: The address at which the process has the file's entry point.
+    init(of path: Path, entry: Int) {
+        guard let file = Descriptor(opening: path), case let header = file.read(at: 0, count: 64) else { return }
+        let table: [UInt8] = file.read(at: max(header.field(at: 40), 0), count: 64 * header.field(at: 60, size: 2))
+        func content(_ section: Int) -> [UInt8] {
+            let (offset, size) = (table.field(at: section * 64 + 24), table.field(at: section * 64 + 32))
+            return (0..<Self.sizeLimit).contains(size) ? file.read(at: offset, count: size) : []
+        }
+        let (names, sections) = (content(header.field(at: 62, size: 2)), 0..<table.count / 64)
+        func section(_ name: String) -> Int? {
+            sections.first { Self.string(in: names, at: table.field(at: $0 * 64, size: 4)) == name }
+        }
+        if let index = section(".gopclntab") {
+            functions = Self.goFunctions(
+                in: content(index), text: section(".text").map { table.field(at: $0 * 64 + 16) })
+        } else if let index = section(".symtab") {
+            functions = Self.functions(in: content(index), content(table.field(at: index * 64 + 40, size: 4)))
+        }
+        let shift: Int = entry &- header.field(at: 24)
+        functions = functions.map { $0.lowerBound + shift..<$0.upperBound + shift }.sorted {
+            $0.lowerBound < $1.lowerBound
+        }
+    }
+
+    func contains(_ address: Int) -> Bool {
+        var (low, high) = (0, functions.count)
+        while low < high {
+            let middle: Int = (low + high) / 2
+            if functions[middle].lowerBound <= address { low = middle + 1 } else { high = middle }
+        }
+        return low > 0 && functions[low - 1].contains(address)
+    }
+
+    private static func string(in bytes: [UInt8], at offset: Int) -> String {
+        Array(bytes.dropFirst(offset).prefix(200).prefix { $0 != 0 }).text
+    }
+
+    private static func functions(in symbols: [UInt8], _ names: [UInt8]) -> [Range<Int>] {
+        let (symbolSize, function) = (24, 2)
+        return stride(from: 0, to: symbols.count, by: symbolSize).compactMap { offset in
+            let (start, size) = (symbols.field(at: offset + 8, size: 6), symbols.field(at: offset + 16, size: 4))
+            guard symbols.field(at: offset + 4, size: 1) & 15 == function, start > 0, size > 0,
+                case let name = string(in: names, at: symbols.field(at: offset, size: 4)), !isOfLibrary(name)
+            else { return nil }
+            return start..<start + size
+        }
+    }
+
+    private static func isOfLibrary(_ name: String) -> Bool {
+        // Rust names the crate of a trait's implementation further back, and so does its newer mangling.
+        let crates: [String] = ["std", "core", "alloc", "test"]
+        return libraryPrefixes.contains(where: name.hasPrefix)
+            || name.hasPrefix("_ZN") && crates.contains { name.prefix(16).contains("$LT$\($0)..") }
+            || name.hasPrefix("_R") && crates.contains { name.prefix(48).contains("_\($0.count)\($0)") }
+    }
+
+    /// The table has had this form since Go 1.18.
+    private static func goFunctions(in table: [UInt8], text: Int?) -> [Range<Int>] {
+        guard table.field(at: 0, size: 4) >> 1 == 0x7fff_fff8, let text else { return [] }
+        let (count, names, list) = (
+            table.field(at: 8, size: 4), table.field(at: 32, size: 4), table.field(at: 64, size: 4)
+        )
+        let start: Int = table.field(at: 24, size: 6) == 0 ? text : table.field(at: 24, size: 6)
+        return (0..<min(count, table.count / 8)).compactMap { index in
+            let (first, end) = (
+                table.field(at: list + 8 * index, size: 4), table.field(at: list + 8 * index + 8, size: 4)
+            )
+            let record: Int = list + table.field(at: list + 8 * index + 4, size: 4)
+            let name: String = string(in: table, at: names + table.field(at: record + 4, size: 4))
+            let package: Substring = name.prefix { !"./:".contains($0) }
+            let isOwn: Bool = name.contains(".") && !goPackages.contains(package)
+            return isOwn && first < end ? start + first..<start + end : nil
+        }
+    }
+}

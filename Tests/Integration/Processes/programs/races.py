@@ -1,0 +1,91 @@
+"""Programs in C with one fault each, and correct ones that look alike."""
+
+HEAD = """
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+static pthread_mutex_t first = PTHREAD_MUTEX_INITIALIZER, second = PTHREAD_MUTEX_INITIALIZER;
+static volatile long count;
+static atomic_int flag;
+static pthread_t start(void *(*body)(void *)) { pthread_t thread; pthread_create(&thread, 0, body, 0); return thread; }
+static void both(void *(*one)(void *), void *(*other)(void *)) {
+    pthread_t threads[] = {start(one), start(other)};
+    for (int i = 0; i < 2; i++) pthread_join(threads[i], 0);
+}
+"""
+
+LOST_UPDATE = """
+static void *add(void *unused) { for (int i = 0; i < 100; i++) count++; return 0; }
+int main(void) { both(add, add); return count != 200; }
+"""
+
+LOCKED_UPDATE = """
+static void *add(void *unused) {
+    for (int i = 0; i < 100; i++) { pthread_mutex_lock(&first); count++; pthread_mutex_unlock(&first); }
+    return 0;
+}
+int main(void) { time_t began = time(0); both(add, add); return count != 200 || time(0) - began > 3; }
+"""
+
+LOCK_ORDER = """
+static void move(pthread_mutex_t *from, pthread_mutex_t *to) {
+    pthread_mutex_lock(from); count++; pthread_mutex_lock(to);
+    pthread_mutex_unlock(to); pthread_mutex_unlock(from);
+}
+static void *forth(void *unused) { move(&first, &second); return 0; }
+static void *back(void *unused) { move(&second, &first); return 0; }
+int main(void) { both(forth, back); }
+"""
+
+DEADLOCK_BESIDE_TIMER = """
+static void *beat(void *unused) { for (;;) { sleep(1); write(1, "..", 2); } }
+static void *forth(void *unused) { pthread_mutex_lock(&first); sleep(1); pthread_mutex_lock(&second); return 0; }
+static void *back(void *unused) { pthread_mutex_lock(&second); sleep(1); pthread_mutex_lock(&first); return 0; }
+int main(void) { start(beat); both(forth, back); }
+"""
+
+SHORT_SLEEP = """
+static void *work(void *unused) { flag = 1; return 0; }
+int main(void) { start(work); usleep(20000); return !flag; }
+"""
+
+# The worker's loop is inserted.
+SPIN = """
+static void *work(void *unused) { long rounds = 0; %s; printf("%%ld\\n", rounds); return 0; }
+static void *stop(void *unused) { sleep(5); flag = 1; return 0; }
+int main(void) { both(work, stop); }
+"""
+
+# Without optimization, the counter never enters a register.
+LONG_COMPUTATION = """
+static void *work(void *unused) { for (int i = 0; i < 300000000; i++) {} puts("done"); return 0; }
+int main(void) { pthread_join(start(work), 0); }
+"""
+
+# The multiplications depend on each other, so that they take some seconds on any processor.
+TIMER_BESIDE_COMPUTATION = """
+static void *work(void *unused) {
+    unsigned long x = 3;
+    for (long i = 0; i < 3000000000 && !flag; i++) x = x * x + 1;
+    count = x;
+    exit(!flag);
+}
+static void *stop(void *unused) { usleep(5000); flag = 1; return 0; }
+int main(void) { both(work, stop); }
+"""
+
+SERVER_WITH_RACE = """
+static void bump(void) { count++; }
+static void *work(void *unused) {
+    for (;;) {
+        long before = count;
+        bump();
+        if (count != before + 1) abort();
+        usleep(100);
+    }
+}
+int main(void) { both(work, work); }
+"""
