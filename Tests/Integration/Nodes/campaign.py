@@ -97,6 +97,7 @@ def report(run: Run, options: argparse.Namespace) -> None:
     words += ["--simulator", options.simulator, "--node", options.node]
     words += ["--old", options.old] if options.old else []
     words += ["--mutant", options.mutant] if options.mutant else []
+    words += ["--preempt"] if options.preempt else []
     print(f"  output: {options.out}/{seed}.log\n  repeat: Tests/Integration/Nodes/run {shlex.join(words)}")
 
 
@@ -114,6 +115,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--node", metavar="EXECUTABLE", help="what the nodes run; default: the simulator")
     parser.add_argument("--old", metavar="EXECUTABLE", help="begin each run with this release, and upgrade it")
     parser.add_argument("--mutant", metavar="NAME", help="enable this mutant in the nodes, which must be built with it")
+    parser.add_argument("--preempt", action="store_true", help="also preempt threads between their system calls")
     parser.add_argument("--until-failure", action="store_true", help="stop at the first run that fails")
     parser.add_argument("--shrink", action="store_true", help="shrink the plan of each failure")
     parser.add_argument("--plan", type=pathlib.Path, metavar="FILE", help="run this saved plan instead of seeds")
@@ -133,6 +135,7 @@ def main() -> int:
     work = [plans.generate(seed, bool(options.old)) for seed in options.seeds]
     work = [json.loads(options.plan.read_text())] if options.plan else work
     work = [plan | {"mutant": options.mutant} for plan in work]
+    work = [plan | {"preempts": True} for plan in work] if options.preempt else work
     verdicts: Counter[str] = Counter()
     totals: Counter[str] = Counter()
     with tempfile.TemporaryDirectory() as folder:

@@ -77,6 +77,8 @@ def peer_links(plan: Plan) -> str:
 
 def scenario(plan: Plan, files: pathlib.Path, name: str) -> str:
     lines = list(plan["timeline"])
+    if plan.get("preempts"):
+        lines.append('at 0s fault "preempted threads" on all')
     if leap := plan["leap"]:
         lines.append(f"at {leap['at']}s clock all jump +{24 * leap['days']}h")
     details = {
@@ -112,7 +114,8 @@ def with_faults(plan: Plan, simulator: str, files: pathlib.Path) -> Plan:
     lines = plan["timeline"]
     if plan["rounds"]:
         command = [simulator, "fuzz", "--effective", "--explore", "once"]
-        status, output = invoke(command, plan | {"hosts": plan["size"]}, files, FAULT_MODEL.format(**plan))
+        plain = plan | {"hosts": plan["size"], "preempts": False}
+        status, output = invoke(command, plain, files, FAULT_MODEL.format(**plan))
         if status or len(lines := timeline(output)) != len(plan["timeline"]) + plan["rounds"]:
             raise RuntimeError(f"expected one fault in each round: {output}")
     return plan | {"timeline": lines, "faults": [fault(line) for line in lines if "short transfers" not in line]}

@@ -11,7 +11,7 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
-from tables_campaign import ENVIRONMENT, FAULTS, prepare
+from tables_campaign import ENVIRONMENT, FAULTS, PREEMPTIONS, prepare
 
 APPLICATION = "/usr/bin/python3 -S $MESH_FILES/ledger.py"
 # The seconds at which the faults and the writes end. The rest outlasts a hand-over that waits for its writer.
@@ -60,11 +60,11 @@ def judge(events, hosts, forces):
     return [text for text, holds in checks.items() if not holds]
 
 
-def run(seed, files, out):
+def run(seed, files, out, preempts):
     """Returns the violations of a seed, and its numbers of commits and of hand-overs."""
     text, hosts, forces = scenario(seed, files)
     with tempfile.NamedTemporaryFile("w", suffix=".mesh") as file:
-        print(text, file=file, flush=True)
+        print(text := text + PREEMPTIONS * preempts, file=file, flush=True)
         command = [str(files / "mesh"), "replay", file.name, "--seed", str(seed), "--output"]
         done = subprocess.run(command, env=ENVIRONMENT, capture_output=True, text=True, errors="replace", check=False)
     events = [json.loads(line) for line in re.findall(r"^[\d.]+s n\d \| .*?journal (\{.*\})$", done.stdout, re.M)]
@@ -83,6 +83,7 @@ def main():
     parser.add_argument("--seeds", default="1..4", metavar="A..B", help="default: 1..4")
     parser.add_argument("--build", type=pathlib.Path, required=True, help="the folder with mesh and mesh-attach")
     parser.add_argument("--jobs", type=int, default=1, help="the number of runs at a time")
+    parser.add_argument("--preempt", action="store_true", help="also preempt threads between their system calls")
     parser.add_argument("--out", type=pathlib.Path, default=".build/tables", help="the folder for failures")
     options = parser.parse_args()
     first, _, last = options.seeds.partition("..")
@@ -93,7 +94,7 @@ def main():
         ThreadPoolExecutor(options.jobs) as pool,
     ):
         prepare(pathlib.Path(folder), options.build, pathlib.Path(no_packages))
-        results = pool.map(partial(run, files=pathlib.Path(folder), out=options.out), seeds)
+        results = pool.map(partial(run, files=pathlib.Path(folder), out=options.out, preempts=options.preempt), seeds)
         for seed, (found, *counts) in zip(seeds, results, strict=True):
             verdict = f"FAILED, see {options.out}: {'; '.join(found)}" if found else "held"
             print(f"seed {seed}: {verdict}", flush=True)

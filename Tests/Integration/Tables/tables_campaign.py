@@ -27,6 +27,7 @@ FAULTS = [
     "clock {host} jump 10min",
 ]
 LIBRARIES = ["sqlite3", "django", "peewee"]
+PREEMPTIONS = '  at 0s  fault "preempted threads" on all\n'
 ENVIRONMENT = {"PATH": "/usr/bin:/bin", "HOME": "/", "LD_LIBRARY_PATH": os.environ.get("LD_LIBRARY_PATH", "")}
 APPLICATION = "/usr/bin/python3 -S $MESH_FILES/application.py"
 ATTACH = "$MESH_FILES/mesh attach node app.db --tables customers,orders,pages --counters pages.hits"
@@ -84,10 +85,10 @@ def prepare(files: pathlib.Path, build: pathlib.Path, packages: pathlib.Path) ->
             (folder / name / "settings").write_text(re.sub(r"^http .*\n", "", text, flags=re.M))
 
 
-def run(seed: int, files: pathlib.Path, out: pathlib.Path) -> tuple[list[str], Counter[str]]:
+def run(seed: int, files: pathlib.Path, out: pathlib.Path, preempts: bool) -> tuple[list[str], Counter[str]]:
     text, hosts = scenario(seed, files)
     with tempfile.NamedTemporaryFile("w", suffix=".mesh") as file:
-        print(text, file=file, flush=True)
+        print(text := text + PREEMPTIONS * preempts, file=file, flush=True)
         command = [str(files / "mesh"), "replay", file.name, "--seed", str(seed), "--output"]
         done = subprocess.run(command, env=ENVIRONMENT, capture_output=True, text=True, errors="replace", check=False)
     lines = re.findall(r"^[\d.]+s (n\d) \| .*?journal (\{.*\})$", done.stdout, re.M)
@@ -106,6 +107,7 @@ def main() -> int:
     parser.add_argument("--build", type=pathlib.Path, required=True, help="the folder with mesh and mesh-attach")
     parser.add_argument("--packages", type=pathlib.Path, required=True, help="the folder with Django and peewee")
     parser.add_argument("--jobs", type=int, default=1, help="the number of runs at a time")
+    parser.add_argument("--preempt", action="store_true", help="also preempt threads between their system calls")
     parser.add_argument("--out", type=pathlib.Path, default=".build/tables", help="the folder for failures")
     options = parser.parse_args()
     first, _, last = options.seeds.partition("..")
@@ -113,7 +115,7 @@ def main() -> int:
     seeds = range(int(first), int(last or first) + 1)
     with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(options.jobs) as pool:
         prepare(pathlib.Path(folder), options.build, options.packages)
-        results = pool.map(partial(run, files=pathlib.Path(folder), out=options.out), seeds)
+        results = pool.map(partial(run, files=pathlib.Path(folder), out=options.out, preempts=options.preempt), seeds)
         for seed, (found, counts) in zip(seeds, results, strict=True):
             print(f"seed {seed}: " + (f"FAILED, see {options.out}/{seed}.log" if found else "held"), flush=True)
             print("".join(f"  {text}\n" for text in found[:4]), end="")
