@@ -118,8 +118,9 @@ class FileTests(ThreadTest):
         self.assertEqual((self.folder / "log").read_text(), "seed\nseed\n")
 
     def test_the_usual_ways_of_collecting_keep_every_seed(self):
-        script = "[ -s table ] || echo head > table; row | tee -a table > $(mktemp row.XXXXXX); row | flock log tee -a log"
-        self.mesh("run", "--seed", "1..12", "--", "sh", "-c", "row() { od -An -N8 -tx8 /dev/urandom; }; " + script)
+        script = "row() { od -An -N8 -tx8 /dev/urandom; }; row | flock log tee -a log; "
+        script += "[ -s table ] || echo head > table; row | tee -a table > $(mktemp row.XXXXXX)"
+        self.mesh("run", "--seed", "1..12", "--", "sh", "-c", script)
         self.assertEqual(len(set((self.folder / "table").read_text().splitlines())), 13)
         self.assertEqual(len(set((self.folder / "log").read_text().splitlines())), 12)
         self.assertEqual(len({path.read_text() for path in self.folder.glob("row.*")}), 12)
