@@ -23,7 +23,7 @@ struct CollectedFiles {
         if let path = changes.conflict(since: start) {
             let folder: String = try Self.makeFolder()
             Terminal.error(
-                "warning: \(path) is in use or was changed during the range, so what the seeds wrote is only in \(folder)"
+                "warning: \(path) is in use or was changed during the range, so the seeds' files are only in \(folder)"
             )
             target = folder
         } else if savesOriginals, !changes.isEmpty {
