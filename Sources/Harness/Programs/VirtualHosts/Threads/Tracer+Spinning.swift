@@ -32,7 +32,7 @@ extension Tracer {
         let time: Int = Self.realTime
         let elapsed: Int = time - (watch.start ?? time)
         watch.start = watch.start ?? time
-        let hasCompany: Bool = mayInterrupt && (threads.count > 1 || !timers.isEmpty)
+        let hasCompany: Bool = mayInterrupt && mayBeReleased(thread)
         if elapsed >= watch.nextCheck {
             watch.nextCheck = elapsed + (watch.firstProcessorTime == nil ? 0 : Time.second / 4)
             let (isRunning, processorTime) = elapsed < Time.second / 4 ? (true, nil) : Self.activity(of: thread)
@@ -50,6 +50,11 @@ extension Tracer {
         }
         return hasCompany && (watch.isOverLimit || watch.isOverdue || elapsed >= watch.nextProbe)
             || mayInterrupt && settings.takesSamples
+    }
+
+    /// Whether anything could end a thread's loop; one that is endless must not pass for a wait.
+    private func mayBeReleased(_ thread: TracedThread) -> Bool {
+        thread.process.threads.count > 1 || nextDeadline != nil || threads.contains { $0 !== thread && canRun($0) }
     }
 
     /// Whether something else was due if the computation had taken virtual time, and it has not been interrupted.
@@ -85,7 +90,7 @@ extension Tracer {
         if watch.isOverLimit { return beginSlices(of: thread) }
         if watch.isOverdue { reportComputation(of: thread) }
         let elapsed: Int = Self.realTime - (watch.start ?? .max)
-        guard elapsed >= watch.nextProbe, threads.count > 1 || !timers.isEmpty else { return .refused }
+        guard elapsed >= watch.nextProbe, mayBeReleased(thread) else { return .refused }
         (watch.nextProbe, watch.probeCount) = (elapsed * 4, watch.probeCount + 1)
         return blockIfIdle(thread, limit: watch.probeCount == 1 ? Self.longestRounds.first : Self.longestRounds.later)
     }
@@ -139,7 +144,7 @@ extension Tracer {
         thread.idleRound = []
         let result: StepResult = follow(round, in: thread)
         guard result == .done else { return result }
-        guard thread.registerDigest == round.first else { return .refused }
+        guard thread.registerDigest == round.first, mayBeReleased(thread) else { return .refused }
         block(thread, in: round)
         return .done
     }
