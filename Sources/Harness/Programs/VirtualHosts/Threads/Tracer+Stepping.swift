@@ -27,7 +27,7 @@ extension Tracer {
     ///
     /// The registers must be loaded, and are so afterwards.
     func step(_ thread: TracedThread, while continues: (_ code: [UInt8]) -> Bool) -> StepResult {
-        // The kernel would unblock the signal for good, and remove its handler.
+        // The kernel would unblock the signal permanently, and remove its handler.
         let mask: Int = thread.peek(Trace.getSignalMask, 8) ?? 0
         let isBlocked: Bool = mask.has(Signal.bit(Signal.trap))
         if isBlocked { system(.ptrace, Trace.setSignalMask, thread.id, 8, [mask & ~Signal.bit(Signal.trap)]) }
