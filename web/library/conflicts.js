@@ -6,6 +6,7 @@
  * @property {string | undefined} channel The channel's name; `undefined` for shared state.
  * @property {string[]} path The name of the CRDT, and the keys under it, such as `["app", "users/ada"]`.
  * @property {import("./values.js").Value} lost Of a replaced or deleted object, the part that its remover had not seen.
+ *     For a deletion, `undefined`.
  * @property {boolean} isDefault Whether it is an unedited default that is blank, or that another device has made too.
  */
 

@@ -2,14 +2,17 @@
 import { mergeContext } from "./conflicts.js";
 import { checkArgument } from "./errors.js";
 import { DELETED, LAYOUT_VERSION } from "./generations.js";
-import { FLAG } from "./guesses.js";
-import { isBlank, isSame } from "./merge.js";
+import { FLAG, isFirstIncrement } from "./guesses.js";
+import { addsUp, isBlank, isSame } from "./merge.js";
 import { Reads } from "./recent.js";
-import { areEqual, decodeValue, digestOf, encodeValue } from "./values.js";
+import { areEqual, decodeValue, digestOf, encodeValue, toUTF8 } from "./values.js";
 import { Watchable } from "./watchable.js";
 
 /** @typedef {import("./address.js").Address} Address */
 /** @typedef {import("./values.js").Value} Value */
+
+/** Is among the defaults of a register from its clearing until a write that has seen that. */
+const CLEARED = toUTF8("~g000000000001");
 
 /**
  * One value, of which the latest write wins. A write right after `value` was found empty is a default, which loses
@@ -32,6 +35,7 @@ export class Register extends Watchable {
     #notes = { live: 0, stale: 0 };
     /** Whether the value is only the default `null`. */
     #isPlaceholder = false;
+    #isCleared = false;
     #placeOfDefaults;
     /** @type {import("./conflicts.js").Copier} */
     #copier;
@@ -55,7 +59,10 @@ export class Register extends Watchable {
         // The core reports in the order of the watches.
         address.watch(
             "register",
-            (values) => (this.#defaults = values),
+            (/** @type {Uint8Array[]} */ notes) => {
+                this.#defaults = notes.filter((note) => !areEqual(note, CLEARED));
+                this.#isCleared = this.#defaults.length < notes.length;
+            },
             (error) => this.markFailed(error),
             this.#placeOfDefaults,
         );
@@ -63,7 +70,7 @@ export class Register extends Watchable {
             "register",
             (/** @type {Uint8Array[]} */ values) => {
                 address.deletions.note(address, this.#values);
-                const former = this.#values.at(-1);
+                const [former, formerCount] = [this.#values.at(-1), this.#repeatCount];
                 const defaults = values.filter((bytes) => this.#defaults.some((other) => areEqual(bytes, other)));
                 if (defaults.length > 0 && values.length > 1) address.host.tell("layout", LAYOUT_VERSION);
                 const edits = values.filter((bytes) => !defaults.includes(bytes));
@@ -78,6 +85,10 @@ export class Register extends Watchable {
                 const isUnseen = index >= 0 || (this.#isDisputed && isOverwritten && values.length > 0);
                 if (isUnseen && !isSame(former, this.#values.at(-1)))
                     this.#reportLoss(former, index >= 0 && index < defaults.length);
+                const isSum = edits.length > 0 ? addsUp(undefined, former) : former === 1;
+                const isRepeated = isSum && isSame(former, this.#values.at(-1)) && this.#repeatCount > formerCount;
+                const isRevived = this.#isCleared && this.isLoaded && former === undefined && edits.length > 0;
+                if (isRepeated || isRevived) address.reportLoss(former);
                 this.#isDisputed = edits.length > 0 && edits.at(-1) !== values.at(-1);
                 this.#copier.isDue = defaults.length > 0 && (edits.at(-1) ?? defaults.at(-1)) !== values.at(-1);
                 if (this.#copier.isDue) address.host.tell("uncopied");
@@ -91,6 +102,10 @@ export class Register extends Watchable {
     get value() {
         this.#reads.current.note("isEmpty", this.#values.length === 0 || this.#isPlaceholder);
         return this.#values.at(-1);
+    }
+
+    get #repeatCount() {
+        return this.#values.filter((value) => isSame(value, this.#values.at(-1))).length;
     }
 
     /** All values that were written concurrently. The last one is `value`. */
@@ -108,6 +123,7 @@ export class Register extends Watchable {
     /** @type {(lost: Value, isGuess: boolean) => Promise<void>} */
     async #reportLoss(lost, isGuess) {
         const [address, { stream, path }] = [this.#address, this.#placeOfDefaults];
+        if (isFirstIncrement(encodeValue(lost))) return address.reportLoss(lost);
         if (!isGuess || isBlank(lost)) return address.reportLoss(lost, isGuess);
         const makers = { ...address.describe("counter"), stream, path: [path[0] + digestOf(encodeValue(lost))] };
         address.reportLoss(lost, (await address.host.readOnce(makers).catch(() => 0)) > 1);
@@ -124,10 +140,13 @@ export class Register extends Watchable {
     async #write(bytes, isDefault) {
         const { stream, path } = this.#placeOfDefaults;
         // A peer that has yet to see that write needs a stale note to report what it has replaced.
-        const noted = isDefault ? bytes : this.#notes.stale > 0 && bytes && FLAG;
+        const clears = !bytes && this.#values.length > 0 && mergeContext(this.#address.host).report;
+        const noted = clears ? CLEARED : isDefault ? bytes : this.#notes.stale > 0 && bytes && FLAG;
         const note = noted ? [stream, path, "write", noted] : [stream, [], "clear", path[0]];
+        const mayHaveNote = this.#isCleared || this.#defaults.length > 0;
+        if (clears) this.#isCleared = true;
         /** @type {unknown[][]} */
-        const notes = isDefault || this.#defaults.length > 0 ? [note] : [];
+        const notes = isDefault || clears || mayHaveNote ? [note] : [];
         // A default that several devices have made is no user's input.
         if (isDefault && bytes && this.#values.length === 0)
             notes.push([stream, [path[0] + digestOf(bytes)], "add", 1]);

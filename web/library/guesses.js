@@ -15,11 +15,13 @@ import { areEqual, decodeValue, digestOf, encodeValue, fromUTF8, isPlainObject, 
  * @typedef {object} Entry
  * @property {string} stored
  * @property {string} key
- * @property {string} kind `value`, `id`, `deletion`, `guess`, `edit`, `claim`, `known`, `base` or `copy`.
+ * @property {string} kind `value`, `id`, `deletion`, `guess`, `edit`, `claim`, `known`, `base`, `copy` or
+ *     `intent`.
  * @property {string} stamp Empty for the first three kinds.
  * @property {Uint8Array} bytes
  * @property {"shown" | "lost"} [fate]
  * @property {boolean} [wasShown]
+ * @property {Uint8Array} [intended] Of an intent: what was written, unless it is a deletion.
  * @property {boolean} [isMoved] Whether a claim has moved it into another generation.
  * @property {Entry} [claim] Of a removed entry: the claim that shows that its remover has not seen it.
  * @property {boolean} [isSample] Whether another device has made the same default.
@@ -39,8 +41,8 @@ export const BLANK = "z";
 export const SINGLE = "s";
 /** The rank of a value that an application has written; more than a key ever has guesses. */
 export const WRITTEN = 1e6;
-const RECORD = new RegExp(`^(?:${MARK}|${DELETED})/~(guess|edit|claim|known|base|copy)(\\w{25})/(.*)$`, "s");
-const NOTE = new RegExp(`^${DELETED}/~(claim|known|base|copy)\\w{25}/`);
+const RECORD = new RegExp(`^(?:${MARK}|${DELETED})/~(guess|edit|claim|known|base|copy|intent)(\\w{25})/(.*)$`, "s");
+const NOTE = new RegExp(`^${DELETED}/~(claim|known|base|copy|intent)\\w{25}/`);
 const EMPTY_OBJECT = new RegExp(`^${DELETED}/(.*)/~guess(\\w{25})$`, "s");
 
 /** Takes the place of a value in a write. */
@@ -67,10 +69,15 @@ export class Copy {
     constructor(bytes, rank, hasGuesses = true) {
         this.bytes = bytes;
         this.hasGuesses = hasGuesses;
-        this.stamp = digestOf(bytes).padEnd(STAMP_LENGTH, "0");
+        this.stamp = stampOf(bytes);
         // It looks like a generation, so that earlier versions hide it.
         this.note = toUTF8(`~g${String(Math.min(rank, WRITTEN - 1)).padStart(12, "0")}`);
     }
+}
+
+/** @param {Uint8Array} bytes */
+export function stampOf(bytes) {
+    return digestOf(bytes).padEnd(STAMP_LENGTH, "0");
 }
 
 /**
@@ -147,6 +154,14 @@ export function parseKey(stored) {
     return { ...plain, kind: "value", key: stored };
 }
 
+/**
+ * Whether a default is what `(count ?? 0) + 1` makes.
+ * @param {Uint8Array} bytes
+ */
+export function isFirstIncrement(bytes) {
+    return bytes.length === 1 && decodeValue(bytes) === 1;
+}
+
 /** @param {Uint8Array} bytes */
 export function isFlag(bytes) {
     return bytes.length === FLAG.length && isGeneration(fromUTF8(bytes));
@@ -210,6 +225,7 @@ export function leadersOf(lineages) {
 export function combine(top, lineages, leaders, inputs, isDefault) {
     const valueOf = (/** @type {Entry | undefined} */ entry) => entry && decodeValue(entry.bytes);
     let { bytes } = top;
+    const merged = isDefault || top.kind === "guess" ? [] : [top];
     for (const lineage of lineages) {
         const entry = lineage.edit ?? lineage.guess;
         if (!entry || entry === top) continue;
@@ -240,7 +256,13 @@ export function combine(top, lineages, leaders, inputs, isDefault) {
             .map(({ guess }) => valueOf(guess));
         const target = decodeValue(bytes);
         let isLost = false;
-        bytes = encodeValue(merge(base, edited, target, () => (isLost = true), others));
+        /** @type {import("./merge.js").Lose} */
+        const lose = (isOfTarget) => {
+            if (isOfTarget) for (const earlier of merged) earlier.fate = "lost";
+            else isLost = true;
+        };
+        bytes = encodeValue(merge(base, edited, target, lose, others));
+        if (lineage.edit) merged.push(entry);
         if (isLost && isDefault) bytes = encodeValue(merge(base, target, edited, () => {}, others));
         else if (isLost) entry.fate = "lost";
         isDefault = false;

@@ -1,6 +1,6 @@
 import { mergeContext } from "./conflicts.js";
 import { Copies } from "./copies.js";
-import { checkArgument } from "./errors.js";
+import { checkArgument, MeshError } from "./errors.js";
 import {
     DELETED,
     escaped,
@@ -10,14 +10,16 @@ import {
     presentedKey,
     presentedValue,
     storedKey,
+    withoutGenerations,
 } from "./generations.js";
-import { Guess, newStamp, parseKey, rankOf } from "./guesses.js";
+import { Guess, isMark, newStamp, parseKey, rankOf, stampOf } from "./guesses.js";
 import { losingValues } from "./losses.js";
 import { Reads } from "./recent.js";
+import { repeatedID } from "./repeated-ids.js";
 import { Resolver } from "./resolver.js";
-import { notesOfSpentDefaults } from "./spent-defaults.js";
+import { notesOfSpentDefaults, removalsOfSpentEdits } from "./spent-defaults.js";
 import { storedWrites } from "./stored-writes.js";
-import { areEqual, checkName, decodeValue, encodeValue, isPlainObject } from "./values.js";
+import { areEqual, checkName, decodeValue, encodeValue, isPlainObject, toUTF8 } from "./values.js";
 import { changeTogether, Watchable } from "./watchable.js";
 
 /** @typedef {import("./values.js").Value} Value */
@@ -268,6 +270,7 @@ export class KeyValue extends Watchable {
         await this.#backing?.arrival?.();
         if (!this.#backing || this.#backing.hasEnded) return;
         const writes = notesOfSpentDefaults(this.#resolver, this.#backing.keyLimit);
+        writes.push(...removalsOfSpentEdits(this.#resolver));
         // A reader cannot, and waits for a writer who does.
         if (writes.length > 0) await this.#backing.host.track(this.#applyNow(writes)).catch(() => {});
     }
@@ -292,7 +295,9 @@ export class KeyValue extends Watchable {
         // A value that a copy has replaced is restored.
         const { entries, plain } = slot();
         if (plain && (areEqual(plain.bytes, old) || (!isOwn && rankOf(entries, plain.bytes) < rank))) return;
-        this.#emitLosses([{ entry: { ...entry, bytes: old, kind: rank > 0 ? entry.kind : "guess" }, depth: Infinity }]);
+        // Against anything but an assigned object, `{}` is a value of its own.
+        const kind = rank === 0 ? "guess" : bytes && !isMark(bytes) ? "edit" : entry.kind;
+        this.#emitLosses([{ entry: { ...entry, bytes: old, kind }, depth: Infinity }]);
     }
 
     /** @param {import("./resolver.js").Loss[]} losses */
@@ -410,7 +415,8 @@ export class KeyValue extends Watchable {
     /** @param {Write[]} writes */
     async #applyNow(writes) {
         const isPlain = this.#context?.native.has(this.#backing?.scope ?? "") ?? false;
-        const assignments = storedWrites(this.#resolver, writes, this.#backing ?? {}, isPlain);
+        const writer = this.#context?.report && stampOf(toUTF8(this.#context.id));
+        const assignments = storedWrites(this.#resolver, writes, this.#backing ?? {}, isPlain, writer);
         for (const [key] of assignments) {
             const entry = this.#resolver.entries.get(key);
             if (entry) entry.isOverwrittenHere = true;
@@ -479,11 +485,21 @@ export class KeyValue extends Watchable {
             if (bytes) this.#shown.set(key, { bytes, value: decodeValue(bytes) });
             else this.#shown.delete(key);
             for (const follower of this.#followers) follower(key, this.#getStored(key));
+            this.#checkIDs(key);
             isChanged = true;
         });
         if (isChanged) this.#snapshot = undefined;
         if (isChanged && this.isWatched) this.#report();
         return losses;
+    }
+
+    /** @param {string} key */
+    #checkIDs(key) {
+        const slot = this.#resolver.slots.get(key);
+        const id = slot && repeatedID(slot);
+        if (!id) return;
+        const message = `devices have given the id ${id} to two items of ${withoutGenerations(key)}; change one of them`;
+        queueMicrotask(() => this.#backing?.host.report(new MeshError("repeated-id", message)));
     }
 
     #report() {

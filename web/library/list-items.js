@@ -5,7 +5,7 @@
 // at the new place. The list shows each element once, as its marks say.
 import { MARK } from "./generations.js";
 import { randomBytes } from "./keys.js";
-import { isSame } from "./merge.js";
+import { addsUp, isSame } from "./merge.js";
 import { digestOf, encodeValue, fromHex, isPlainObject, toHex } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
@@ -111,7 +111,8 @@ export function losingItems(before, after, elements) {
             const rivals = row.openings.filter(({ seen }) => !(seen[write[1]] >= write[0]));
             const others = rivals.flatMap((rival) => [rival.parts[name], rival.parts[WHOLE]]);
             /** @param {PartWrite} other */
-            const wins = (other) => other && isLater(other, write) && !isSame(other.slice(2), write.slice(2));
+            const differs = (other) => !isSame(other.slice(2), write.slice(2)) || addsUp(undefined, write[2]);
+            const wins = (/** @type {PartWrite} */ other) => other && isLater(other, write) && differs(other);
             return shown.get(name) === write && others.some(wins);
         });
     }

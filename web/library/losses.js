@@ -11,9 +11,10 @@ export function losingValues(losses) {
     /** @type {Map<string, { lost?: import("./values.js").Value, isDefault: boolean }>} */
     const values = new Map();
     for (const { entry, depth } of losses) {
-        const value = decodeValue(entry.bytes);
+        const bytes = entry.kind === "intent" ? entry.intended : entry.bytes;
+        const value = bytes && decodeValue(bytes);
         const isDefault = entry.kind === "guess" && (entry.isSample || isBlank(value));
-        const isStructure = isFlag(entry.bytes) || isMark(entry.bytes) || isSame(value, {});
+        const isStructure = (bytes && (isFlag(bytes) || isMark(bytes))) || (entry.kind !== "edit" && isSame(value, {}));
         if (isStructure || (isDefault && isSame(value, []))) continue;
         const names = stepsOf(entry.key).map(({ name }) => name);
         const key = names.slice(0, depth).join("/");

@@ -3,6 +3,11 @@ import { areEqual, encodeValue, fromUTF8, isPlainObject } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 
+/**
+ * Is called for each change that is left out. Of the target, that can only be a removal.
+ * @typedef {(isOfTarget?: boolean) => void} Lose
+ */
+
 /** @type {(first: Value, second: Value) => boolean} */
 export function isSame(first, second) {
     if (!first || !second || typeof first !== "object" || typeof second !== "object") return first === second;
@@ -23,18 +28,43 @@ export function field(parent, name) {
 }
 
 /**
+ * Whether two users who make this change may each mean their own, as with an increment, a `push` or a move.
+ * @type {(before: Value, after: Value) => boolean}
+ */
+export function addsUp(before, after) {
+    if (typeof after === "number") return before !== after;
+    if (Array.isArray(after) && after.length !== (before?.length ?? 0)) return true;
+    const names = Array.isArray(after) || isPlainObject(after) ? Object.keys(after) : [];
+    return names.some((name) => addsUp(field(before, name), after[name]));
+}
+
+/**
  * Returns `target` with the changes that have made `edited` of `base`. Where both have changed, `target` stays.
  * @param {Value} base
  * @param {Value} edited
  * @param {Value} target
- * @param {() => void} lose Is called for each change that is left out.
+ * @param {Lose} lose
  * @param {Value[]} others The bases of other guesses, whose elements both sides may have taken over.
  * @returns {Value}
  */
 export function merge(base, edited, target, lose, others = []) {
-    if (isSame(base, edited) || isSame(edited, target)) return target;
-    if (target === undefined || isSame(base, target)) return edited;
+    if (isSame(base, edited)) return target;
+    if (isSame(base, target)) return edited;
+    if (isSame(edited, target)) {
+        if (addsUp(base, edited) && !others.some((other) => isSame(other, edited))) lose();
+        return target;
+    }
+    if (target === undefined) {
+        lose(true);
+        return edited;
+    }
     if (Array.isArray(edited) && Array.isArray(target)) {
+        // A board that was filled and then taken as a base has lost its shape, unlike the other guesses.
+        const isBoard = (/** @type {Value} */ other) => Array.isArray(other) && hasRepeats(other);
+        const sides = [base, edited, target];
+        const fits = (/** @type {Value[]} */ board) => sides.every((side) => side?.length === board.length);
+        if (Array.isArray(base) && others.filter(isBoard).some(fits))
+            return edited.map((element, index) => merge(base[index], element, target[index], lose));
         // A value without a base was made from nothing, so it is no edit of another guess's element.
         const areDistinct = base ? areStrangers : shareOnlyID;
         const mayBeOrigin = (/** @type {Value} */ other) => !edited.some((own) => areDistinct(own, other));
@@ -42,7 +72,7 @@ export function merge(base, edited, target, lose, others = []) {
         return mergeArrays(Array.isArray(base) ? base : [], edited, target, lose, origins);
     }
     if (!isPlainObject(edited) || !isPlainObject(target)) {
-        if (edited !== undefined) lose();
+        lose();
         return target;
     }
     const fields = Object.keys({ ...target, ...edited }).map((name) => {
@@ -52,7 +82,7 @@ export function merge(base, edited, target, lose, others = []) {
     return Object.fromEntries(fields.filter(([, value]) => value !== undefined));
 }
 
-/** @type {(base: Value[], edited: Value[], target: Value[], lose: () => void, others: Value[]) => Value[]} */
+/** @type {(base: Value[], edited: Value[], target: Value[], lose: Lose, others: Value[]) => Value[]} */
 function mergeArrays(base, edited, target, lose, others) {
     if (!keepPlaces(base, edited, target)) return mergeLists(base, edited, target, lose, others);
     const added = mergeLists([], edited.slice(base.length), target.slice(base.length), lose, others);
@@ -160,10 +190,14 @@ function mergeLists(base, edited, target, lose, others) {
     const [inEdited, inTarget] = [pair(base, edited), pair(base, target)];
     for (const [index, element] of base.entries()) {
         const [own, other] = [edited[inEdited[index]], target[inTarget[index]]];
+        // Each side may have moved it to another array.
+        if (own === undefined && other === undefined && field(element, "id") !== undefined) lose();
         // A side may have removed the element and given its id to a new one, which must not get the other's changes.
         const mayBeNew = areStrangers(own, other) && [own, other].some((side) => areStrangers(element, side));
-        if (mayBeNew && !isSame(element, own) && !isSame(element, other)) delete inEdited[index];
-        else result[inTarget[index] ?? result.length] = merge(element, own, other, lose);
+        if (mayBeNew && !isSame(element, own) && !isSame(element, other)) {
+            delete inEdited[index];
+            if (!areStrangers(element, own) || !areStrangers(element, other)) lose(areStrangers(element, other));
+        } else result[inTarget[index] ?? result.length] = merge(element, own, other, lose);
     }
     // The order is that of the target.
     if (inEdited.filter(Number.isInteger).some((place, index, all) => place < all[index - 1])) lose();
@@ -174,6 +208,7 @@ function mergeLists(base, edited, target, lose, others) {
         const [twin, origin] = [target[twins[index]], others[origins[index]]];
         if (twin !== undefined && origin !== undefined) result[twins[index]] = merge(origin, element, twin, lose);
         else if (!isSame(element, twin) || ["number", "boolean"].includes(typeof twin)) result.push(element);
+        else lose();
     }
     return result.filter((element) => element !== undefined);
 }

@@ -7,6 +7,7 @@ import { generationOf, ID, isGeneration, objectValue, stepsOf } from "./generati
 import {
     areSameDefault,
     combine,
+    isFirstIncrement,
     isFlag,
     isMark,
     leadersOf,
@@ -17,6 +18,7 @@ import {
     SINGLE,
     WRITTEN,
 } from "./guesses.js";
+import { judgeIntents } from "./intents.js";
 import { isSame } from "./merge.js";
 import { areEqual, decodeValue, isPlainObject } from "./values.js";
 
@@ -111,7 +113,7 @@ export class Resolver {
             if (entry) entries.set(stored, entry);
             else entries.delete(stored);
         }
-        this.hasGuesses ||= parsed.stamp !== "" && !["copy", "known"].includes(parsed.kind);
+        this.hasGuesses ||= parsed.stamp !== "" && !["copy", "known", "intent"].includes(parsed.kind);
         this.#changed.add(place);
     }
 
@@ -191,15 +193,16 @@ export class Resolver {
             /** @param {Entry} other */
             const claims = (other) => other.kind === "claim" && other.key === step.key && objects.includes(other.stamp);
             let { generation } = step;
-            const entries = place?.entries.values() ?? [];
-            if (generation !== current && (objects.includes(stamp) || [...entries].some(claims)))
+            const entries = [...(place?.entries.values() ?? [])];
+            if (generation !== current && (objects.includes(stamp) || entries.some(claims)))
                 generation = current ?? generation;
             // What was cleared stays cleared, so a late write to one of its objects does not make a new one.
             if (isRevived && current === "" && !parent?.plain && !parent?.leaders.length) generation = ENDED;
             // The fields of a guessed object end with it, although no key may mark its deletion any more.
-            const hasEnded = (/** @type {Entry} */ other) => other.kind === "known" && other.stamp === stamp;
-            if (parent && !parent.bytes && !objects.includes(stamp) && parent.entries.some(hasEnded))
-                generation = ENDED;
+            /** @type {(others: Entry[], kind: string) => boolean} */
+            const names = (others, kind) => others.some((other) => other.kind === kind && other.stamp === stamp);
+            const isGone = !parent?.bytes && !objects.includes(stamp);
+            if (isGone && (names(parent?.entries ?? [], "known") || names(entries, "claim"))) generation = ENDED;
             isRevived ||= parent?.isRevived ?? false;
             if (generation !== current) end = Math.min(end, index + 1);
             key += `/${generation && `${generation}/`}${step.name}`;
@@ -228,7 +231,8 @@ export class Resolver {
             if (end === Infinity && slot.values.length > 0) this.uncopied.set(key, slot);
             if (slot.plain && rankOf(entries, slot.plain.bytes) < WRITTEN)
                 for (const index of [this.copies, this.newCopies]) index.add(key);
-            if (end < Infinity) for (const entry of entries) entry.fate &&= "lost";
+            if (end < Infinity)
+                for (const entry of entries) entry.fate &&= entry.kind === "intent" ? undefined : "lost";
             for (const entry of shown) if (entry.fate === "lost") losses.push({ entry, depth: end });
         }
     }
@@ -292,10 +296,15 @@ function resolveSlot(key, entries, parent, results) {
         entry.isSample = kind === "guess" && samples.includes(stamp);
         entry.fate = entry === top ? "shown" : differs ? "lost" : undefined;
     }
-
     const [repeated, next] = [id, deletion].map((entry) => entry && decodeValue(entry.bytes));
     const first = [repeated, next].find(isGeneration);
     const bytes = guessed ? objectValue(first) : top && combine(top, values, leaders, inputs, isDefault);
+    judgeIntents(entries, top);
+    for (const { stamp, guess, edit } of all) {
+        const entry = edit ?? guess;
+        if (entry && entry !== top && guess && isFirstIncrement(guess.bytes) && !parent?.objects.includes(stamp))
+            if (!edit || !areEqual(edit.bytes, guess.bytes)) Object.assign(entry, { fate: "lost", isSample: false });
+    }
     if (bytes) results.set(key, bytes);
     if (id) results.set(`${key}/${ID}`, id.bytes);
     const own = bytes && (id || deletion || isMark(bytes)) ? decodeValue(bytes) : undefined;

@@ -13,7 +13,8 @@ import {
     parseKey,
     recordKey,
 } from "./guesses.js";
-import { areEqual, fromUTF8 } from "./values.js";
+import { intentsAfter } from "./intents.js";
+import { areEqual, fromUTF8, toUTF8 } from "./values.js";
 
 /** @typedef {import("./resolver.js").Slot} Slot */
 /** @typedef {[key: string, value: Uint8Array | Guess | Copy | null]} Write */
@@ -23,9 +24,11 @@ import { areEqual, fromUTF8 } from "./values.js";
  * @param {Write[]} writes An object precedes its fields, if it is guessed.
  * @param {Partial<import("./key-value.js").Backing>} backing
  * @param {boolean} isPlain Whether to store values under their own keys, where native nodes read them.
+ * @param {string} [writer] The stamp of this node's intents, if it notes them.
  * @returns {import("./key-value.js").Assignment[]}
  */
-export function storedWrites(resolver, writes, { isCausal, keyLimit = Infinity, valueLimit = Infinity }, isPlain) {
+export function storedWrites(resolver, writes, backing, isPlain, writer) {
+    const { isCausal, keyLimit = Infinity, valueLimit = Infinity } = backing;
     /** @type {Map<string, Uint8Array | null>} */
     const result = new Map();
     const written = new Set(writes.map(([key]) => key));
@@ -153,10 +156,24 @@ export function storedWrites(resolver, writes, { isCausal, keyLimit = Infinity, 
         }
     }
 
+    /** @type {(key: string, slot: Slot, bytes: Uint8Array | null, isGuess: boolean) => void} */
+    function intend(key, slot, bytes, isGuess) {
+        const { ended, note } = intentsAfter(slot, bytes, isCausal);
+        for (const { stored } of ended) result.set(stored, null);
+        // The deletion of an object wins over writes to its fields.
+        const goesWithObject = stepsOf(key).some((step) => step.key !== key && written.has(step.key));
+        if (!writer || !note || isGuess || goesWithObject) return;
+        const record = recordKey("intent", writer, key);
+        if (toUTF8(record).length <= keyLimit) result.set(record, note);
+    }
+
     for (const [stored, value] of writes) {
         const { key, kind } = parseKey(stored);
         const slot = resolver.slots.get(key);
-        if (kind === "value" && !(value instanceof Copy)) claim(key, value);
+        if (kind === "value" && !(value instanceof Copy)) {
+            claim(key, value);
+            if (slot) intend(key, slot, value instanceof Guess ? value.bytes : value, value instanceof Guess);
+        }
         if (value instanceof Copy) copy(key, slot, value);
         else if (value instanceof Guess) create(key, slot, value);
         else if (kind !== "value") {

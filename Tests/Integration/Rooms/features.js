@@ -61,6 +61,7 @@ const savingActions = (save, create) => ({
     edit: ({ name }, note) => save((items) => items.map((item) => (item.name === name ? { ...item, note } : item))),
     tick: ({ name }, done) => save((items) => items.map((item) => (item.name === name ? { ...item, done } : item))),
     remove: ({ name }) => save((items) => items.filter((item) => item.name !== name)),
+    rename: ({ name, id }, next) => save((items) => items.map((item) => (item.name === name ? { id, ...next } : item))),
 });
 
 const KINDS = {
@@ -74,6 +75,64 @@ const KINDS = {
         await register.ready;
         if (register.value === undefined) await register.set(SAMPLE.note);
         return { read: () => [{ ...SAMPLE, note: register.value }], edit: (_, note) => register.set(note) };
+    },
+
+    /** Users increment a number, which may be absent at first or in a register or a list, or they push votes. */
+    async tally(page) {
+        const { room, key, shape } = page;
+        const shown = (...counts) => counts.map((count) => ({ name: `${count}`, count }));
+        if (shape === "register" || shape === "list") {
+            const crdt = room.channel("doc")[shape](key);
+            await crdt.ready;
+            if (shape === "register")
+                return { read: () => shown(crdt.value ?? 0), count: () => crdt.set((crdt.value ?? 0) + 1) };
+            if (page.isFirstEver) await crdt.push({ count: 0 });
+            const count = () => crdt.update(0, { count: crdt.value[0].count + 1 });
+            return { read: () => shown(...crdt.value.map((item) => item.count)), count };
+        }
+        const initial = { pair: [0, 0], votes: [] }[shape] ?? 0;
+        const place = await STYLES[page.style]({ ...page, isLazy: shape === "absent" }, initial);
+        const changes = { pair: (old, index) => old.map((n, at) => n + (at === index)), votes: (old) => [...old, "tea"] };
+        const count = (value) => (shape === "votes" ? [value.length] : [value].flat());
+        return {
+            read: async () => shown(...count(await place.get())),
+            count: ({ index }) => saver(place)((old) => changes[shape]?.(old, index) ?? old + 1),
+        };
+    },
+
+    /** Users move cards between the arrays of an object, each of which is a key or a part of one value. */
+    async columns(page) {
+        const place = await STYLES[page.style]({ ...page, nesting: "flat" }, { a: [{ id: "x", ...SAMPLE }], b: [], c: [] });
+        const move = (columns, to) => {
+            const cards = Object.values(columns).flat();
+            return { a: [], b: [], c: [], [to]: cards.slice(0, 1) };
+        };
+        return {
+            // The page counts the cards beyond the one that it has made.
+            read: async () => [{ name: "cards", count: Object.values(await place.get()).flat().length - 1 }],
+            shift: () => saver(place)((columns) => move(columns, page.draw.pick(["b", "c"]))),
+        };
+    },
+
+    /** A register that users fill and clear. */
+    async selection({ room, key }) {
+        const register = room.channel("doc").register(key);
+        await register.ready;
+        const read = () => (register.value ? [register.value] : []);
+        const edit = ({ name }, note) => register.set({ name, note });
+        return { read, replace: (item) => register.set(item), edit, clear: () => register.clear() };
+    },
+
+    /** Each item is a key of a map. */
+    async keys({ map, key }) {
+        await map.ready;
+        const names = () => map.keys().flatMap((own) => (own.startsWith(`${key} `) ? own.split(" ")[1] : []));
+        return {
+            read: () => names().map((name) => ({ name, note: map.get(`${key} ${name}`) })),
+            add: ({ name, note }) => map.set(`${key} ${name}`, note),
+            edit: ({ name }, note) => map.set(`${key} ${name}`, note),
+            remove: ({ name }) => map.delete(`${key} ${name}`),
+        };
     },
 
     async array(page) {
@@ -199,25 +258,28 @@ const KINDS = {
 };
 
 export function drawFeature(draw, key, hasOlderTab) {
-    const kind = draw.pick([...Object.keys(KINDS), "array", "object", "object"]);
-    const hasDefault = ["setting", "array", "board", "object"].includes(kind);
+    // An older tab has no event, and loses increments by its defaults.
+    const kinds = Object.keys(KINDS).filter((name) => !["tally", "columns", "selection"].includes(name) || !hasOlderTab);
+    const kind = draw.pick([...kinds, hasOlderTab ? "keys" : "tally", "array", "array", "object", "object"]);
+    const hasDefault = ["setting", "tally", "columns", "array", "board", "object"].includes(kind);
     const style = hasDefault ? draw.pick([...Object.keys(STYLES), "observe", "observe"]) : undefined;
     const choices = {
         style,
-        isInState: style === "react" || (hasDefault && draw.below(4) === 0),
+        isInState: style === "react" || ((hasDefault || kind === "keys") && draw.below(4) === 0),
         nesting: draw.pick(["flat", "flat", "whole", "stepwise"]),
         idiom: draw.pick(Object.keys(DEFAULTS)),
         samples: draw.pick([[], [SAMPLE]]),
         savesWhole: draw.below(2) === 0,
         beginsPlain: draw.below(3) === 0,
         blank: draw.pick([null, 0, ""]),
+        shape: draw.pick(["number", "absent", "pair", "votes", "register", "list"]),
         hasIDs: kind === "array" && draw.below(2) === 0,
     };
     // Nothing tells a sample that was simply assigned and then edited from a user's item with the same id.
     if (choices.hasIDs && (choices.beginsPlain || hasOlderTab)) choices.samples = [];
     const mayBeLazy = ["array", "object"].includes(kind) && draw.below(3) === 0;
     if (mayBeLazy) Object.assign(choices, { mayBeLazy, nesting: "flat", samples: [], savesWhole: true });
-    const isOneValue = ["setting", "array", "board"].includes(kind) || ["map", "react"].includes(style);
+    const isOneValue = ["setting", "selection", "array", "board"].includes(kind) || ["map", "react"].includes(style);
     return {
         key,
         kind,
@@ -225,12 +287,13 @@ export function drawFeature(draw, key, hasOlderTab) {
         isInState: choices.isInState,
         beginsPlain: hasDefault && choices.beginsPlain && style !== "react",
         samples: hasDefault && kind !== "board" ? choices.samples : [],
-        title: hasDefault ? `${kind} ${JSON.stringify(choices)}` : kind,
+        title: hasDefault || choices.isInState ? `${kind} ${JSON.stringify(choices)}` : kind,
         open({ library, room, isOlder }, isFirstEver) {
             const map = choices.isInState ? room.state : room.channel("doc").map("app");
             const isPlain = isFirstEver && choices.beginsPlain;
             const isLazy = mayBeLazy && !isPlain && !isOlder && draw.below(3) > 0;
-            return KINDS[kind]({ ...choices, library, room, map, key, draw, isOlder, isOneValue, isPlain, isLazy });
+            const start = { isFirstEver, isPlain, isLazy };
+            return KINDS[kind]({ ...choices, library, room, map, key, draw, isOlder, isOneValue, ...start });
         },
     };
 }

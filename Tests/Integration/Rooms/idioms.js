@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { isDeepStrictEqual } from "node:util";
+import { Counts } from "./counts.js";
 import { Draw } from "./draw.js";
 import { drawFeature } from "./features.js";
 import { Intentions, wordsOf } from "./intentions.js";
@@ -12,8 +13,8 @@ import { dropLinks } from "./stand-ins.js";
 
 const [FEATURES, DEVICES, ROUNDS] = [6, 3, 5];
 const VERBS = ["add", "add", "add", "edit", "edit", "hold", "hold", "replace", "remove", "move", "move", "clear"];
-/** A tick changes a number of an item, and none of its texts. */
-const TICKS = ["tick", "tick"];
+/** A tick changes a number of an item and none of its texts, and a renaming all of them. */
+const OTHER_VERBS = ["tick", "tick", "rename", "count", "shift"];
 /** Longer than shared state waits before it reports a conflict, in milliseconds. */
 const REPORT_TIME = 2100;
 
@@ -43,20 +44,26 @@ class Visits {
         this.draw = new Draw(seed);
         const hasOlderTab = older && seed % 4 === 0;
         this.features = Array.from({ length: FEATURES }, (_, at) => drawFeature(this.draw, `f${at}`, hasOlderTab));
-        this.intentions = this.features.map((feature) => new Intentions(feature));
+        this.intentions = this.features.map(
+            (feature) => new (["tally", "columns"].includes(feature.kind) ? Counts : Intentions)(feature),
+        );
         this.olderNumber = hasOlderTab ? this.draw.below(DEVICES) : undefined;
     }
 
     async join(device) {
         device.library = device.isOlder ? older : current;
         const room = (device.room = await this.platform.join(device.name, device.library));
-        room.on("error", ({ code }) => this.errors.add(code));
-        room.on("signal", ({ text, to }) => this.devices.find((peer) => peer.room.key === to).room.receiveSignal(text));
+        room.on("error", ({ code, message }) => {
+            this.errors.add(code);
+            if (code === "repeated-id") this.intentions[message.match(/ f(\d)/)[1]].hasRepeatedID = true;
+        });
+        room.on("signal", ({ text, to }) => this.devices.find((peer) => peer.room.key === to)?.room.receiveSignal(text));
         try {
             room.on("conflict", ({ path, lost, isDefault }) => {
                 const intentions = this.intentions[path.join().match(/f(\d)/)[1]];
                 // As in the manual, the page ignores what is called a default.
-                if (!isDefault) intentions.noteConflict(lost);
+                if (isDefault) intentions.noteLostDefault(lost);
+                else intentions.noteConflict(lost);
             });
         } catch {
             // An earlier library has no such event.
@@ -134,7 +141,8 @@ class Visits {
         if (view.isMissing?.())
             return assert.ok(device.isOlder && this.errors.has("version"), `missing: ${intentions.feature.title}`);
         const isPossible = (verb) => view[verb] && (items.length > 0 || ["add", "replace"].includes(verb));
-        const verbs = [...VERBS, ...TICKS].filter(isPossible);
+        const verbs = [...VERBS, ...OTHER_VERBS].filter(isPossible);
+        if (verbs.length === 0) return;
         // Users prefer the first item, so their edits often meet.
         const [verb, index] = [draw.pick(verbs), draw.below(2) * draw.below(items.length)];
         // A dialog stays open while the item changes.
@@ -159,6 +167,11 @@ class Visits {
         if (isNew) {
             record({ written: [name, note], removed: verb === "add" ? [] : wordsOf(items) });
             await view[verb]({ name, note });
+        } else if (verb === "rename") {
+            const next = { name: `i${this.count}x`, note: `i${this.count}x0` };
+            record({ verb: "remove", removed: wordsOf([item]) });
+            record({ verb: "add", name: next.name, written: wordsOf([next]) });
+            await view.rename(item, next);
         } else if (verb === "tick") {
             const done = this.count;
             intentions.tickOwners.set(done, name);
@@ -173,9 +186,19 @@ class Visits {
                 device.dialogs[number] = undefined;
             }
         } else {
-            record({ edit, move: {}, remove: { removed: wordsOf([item]) }, clear: { removed: wordsOf(items) } }[verb]);
+            const acts = { edit, remove: { removed: wordsOf([item]) }, clear: { removed: wordsOf(items) } };
+            record(acts[verb] ?? {});
             await view[verb](item, verb === "move" ? draw.below(items.length) : note);
         }
+    }
+
+    /** A user hands over what it has, and never returns. */
+    async depart() {
+        const device = this.draw.pick(this.devices);
+        await this.meet(device, this.draw.pick(this.devices.filter((other) => other !== device)));
+        this.devices.splice(this.devices.indexOf(device), 1);
+        this.log.push({ text: `${device.name} departs` });
+        await device.room.leave();
     }
 
     async run() {
@@ -192,8 +215,10 @@ class Visits {
                 for (const user of [device, peer]) if (draw.below(4)) await this.use(user);
             }
         }
+        if (this.olderNumber === undefined && devices.length === DEVICES && draw.below(3) === 0) await this.depart();
         const [first, ...others] = devices;
-        for (const other of [...others, ...others.slice(0, -1)]) await this.meet(first, other);
+        // What a device learns in the second round can make it remove the rest of a deleted card.
+        for (const other of [...others, ...others]) await this.meet(first, other);
         this.check(await Promise.all(devices.map((device) => this.render(device))));
     }
 

@@ -21,11 +21,13 @@ export class Intentions {
     /** The words of all losing values, and whether one was more than a default. */
     reported = new Set();
     hasConflict = false;
+    hasRepeatedID = false;
     /** The items of each time that a user has looked. */
     screens = [];
     /** The name of the item on which each tick was made. */
     tickOwners = new Map();
     #acts = [];
+    #hasEvent = false;
 
     constructor(feature) {
         this.feature = feature;
@@ -39,12 +41,18 @@ export class Intentions {
     }
 
     noteConflict(lost) {
-        const words = JSON.stringify(lost).split(/\W+/);
+        this.#hasEvent = true;
+        const words = JSON.stringify(lost ?? null).split(/\W+/);
         for (const word of words) this.reported.add(word);
         // If no other page has made this default, it may as well be what a user has entered.
         // An older library stores its defaults as plain values.
         const beginsPlain = this.feature.beginsPlain || this.#acts[0].device.isOlder;
         this.hasConflict ||= !beginsPlain || words.some((word) => /[a-z]\d/.test(word));
+    }
+
+    /** Only the unedited sample may be reported as a default. */
+    noteLostDefault(lost) {
+        for (const word of wordsOf([SAMPLE])) if (JSON.stringify(lost).includes(`"${word}"`)) this.reported.add(word);
     }
 
     /** An older tab has no event, so a write can lose unreported if that is where it first meets a concurrent one. */
@@ -92,6 +100,8 @@ export class Intentions {
         const isLate = this.feature.kind === "cards" && this.#acts.some(({ hasNoWitness }) => hasNoWitness);
         for (const screen of this.screens) this.#checkScreen(screen.filter(({ name }) => name || !isLate));
         this.#checkScreen(items);
+        const ids = items.flatMap(({ id }) => id ?? []);
+        assert.ok(new Set(ids).size === ids.length || this.hasRepeatedID, "unreported: two items have one id");
         const shown = wordsOf(items);
         const removed = new Set(this.#acts.flatMap((act) => act.removed));
         for (const act of this.#acts) {
@@ -107,16 +117,20 @@ export class Intentions {
                 assert.ok(this.reported.has(word) || !needsEvent, `unreported: ${word} has lost silently`);
                 note("losing values");
             }
-            if (hasRival && !["list", "text", "cards"].includes(this.feature.kind)) continue;
+            const mayReturn = hasRival && !["list", "text", "cards"].includes(this.feature.kind);
+            // An older tab has no event, and does not say what it has removed.
+            if (mayReturn && (this.#hasEvent || act.device.isOlder)) continue;
+            // A sample that a newcomer has edited is an item of its own, which it adds to the new, empty object.
+            const isClearing = mayReturn && act.verb === "clear" && !this.feature.isOneValue;
             // Each device makes a sample of its own, and cannot remove that of the first user before it has met it.
             // An older tab that does not show the value writes the sample anew.
             const knowsSample = act.past.has(this.#acts[0]) && !this.#acts.slice(1).some((other) => other.isBlind);
             // A sample that the first page has simply assigned is unknown as a default, so the next one's is kept.
             const madeDefault = (own) => own !== this.#acts[0] && own.verb === "open" && own.past.size === 0;
             const isKnown = !this.feature.beginsPlain || [...act.past].some(madeDefault);
-            const isBinding = (word) => (knowsSample && isKnown) || !wordsOf([SAMPLE]).includes(word);
+            const isBinding = (word) => (knowsSample && isKnown && !isClearing) || !wordsOf([SAMPLE]).includes(word);
             for (const word of act.removed.filter(isBinding))
-                assert.ok(!shown.includes(word), `returned: ${word} was removed`);
+                assert.ok(!shown.includes(word), `${mayReturn ? "unreported" : "returned"}: ${word} was removed`);
         }
         const edits = this.#acts.filter(({ verb, isFirstEver }) => verb !== "open" || isFirstEver);
         // In shared state, the write of an older tab does not say what it had seen.

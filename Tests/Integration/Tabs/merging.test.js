@@ -20,10 +20,12 @@ async function devices(t) {
     writeFileSync(join(installLibrary(), "library.js"), 'export * from "mesh-room";');
     const library = await import(join(installLibrary(), "library.js"));
     const options = { persist: false, signalling: "manual", trickle: true, RTCPeerConnection };
-    const [rooms, conflicts] = [[await library.join(link, options), await library.join(link, options)], []];
+    const rooms = [await library.join(link, options), await library.join(link, options)];
+    const [conflicts, errors] = [[], []];
     for (const [index, room] of rooms.entries()) {
         room.on("signal", ({ text }) => rooms[1 - index].receiveSignal(text));
         room.on("conflict", (conflict) => conflicts.push(conflict));
+        room.on("error", (error) => errors.push(error));
         t.defer(() => room.leave());
     }
     async function meet() {
@@ -32,7 +34,7 @@ async function devices(t) {
         dropLinks();
         await until(() => rooms.every(({ status }) => status.links === 0), "the link ends");
     }
-    return { ...library, rooms, docs: rooms.map((room) => room.channel("doc")), conflicts, meet };
+    return { ...library, rooms, docs: rooms.map((room) => room.channel("doc")), conflicts, errors, meet };
 }
 
 export const tests = {
@@ -111,7 +113,7 @@ export const tests = {
     },
 
     async "the first items of two devices both stay, although their ids are equal"(t) {
-        const { docs, conflicts, meet, observe } = await devices(t);
+        const { docs, conflicts, errors, meet, observe } = await devices(t);
         // For each device: whether it assigns its item without looking, and whether it then ticks it.
         const cases = [...Array(16).keys()].filter((bits) => (bits & 5) !== 5);
         const itemsOf = (bits) =>
@@ -132,6 +134,7 @@ export const tests = {
             const found = states.map((all) => copy(all[number].v).sort(byTitle));
             assert.deepEqual([bits, ...found], [bits, itemsOf(bits), itemsOf(bits)]);
         }
+        assert.equal(errors.filter(({ code }) => code === "repeated-id").length, 2 * cases.length);
         assert.deepEqual(conflicts, []);
     },
 
@@ -157,7 +160,32 @@ export const tests = {
             assert.deepEqual([titles(lazy), titles(seeded)], [["milk", "rent", "tax"], ["milk", "rent"]]);
         assert.deepEqual(titles(hers.ticked.filter(({ done }) => done)), ["sample"]);
         assert.deepEqual(titles(his.ticked), ["rent", "sample"]);
-        assert.deepEqual(conflicts, []);
+        assert.deepEqual(conflicts.map(({ path, lost }) => [path[1], titles(lost)]), [["ticked", ["rent"]]]);
+    },
+
+    async "a deletion that loses and equal increments are conflicts, but not the same writes in turn"(t) {
+        const { docs, rooms, conflicts, meet } = await devices(t);
+        const pairs = [docs.map((doc) => doc.map("app")), rooms.map(({ state }) => state)];
+        const expect = async (events) => {
+            await meet();
+            // Shared state reports after 2 s.
+            await sleep(2200);
+            const found = conflicts.splice(0).map(({ path, lost }) => `${path.at(-1)}: ${lost}`);
+            assert.deepEqual(found.sort(), events);
+        };
+        for (const [hers] of pairs) await hers.assign({ count: 1, title: "old" });
+        await meet();
+        for (const [hers, his] of pairs) {
+            await hers.assign({ count: 2, title: undefined });
+            await sleep(5);
+            await his.assign({ count: 2, title: "new" });
+        }
+        await expect(["count: 2", "count: 2", "title: undefined", "title: undefined"]);
+        for (const [hers] of pairs) await hers.assign({ count: 3, title: undefined });
+        await meet();
+        for (const [, his] of pairs) for (const count of [2, 3]) await his.assign({ count, title: "again" });
+        await expect([]);
+        for (const map of pairs.flat()) assert.deepEqual(map.value, { count: 3, title: "again" });
     },
 
     async "equal items keep their identities, and a deleted map leaves no fragment"(t) {
