@@ -1,7 +1,7 @@
 import MeshCore
 
 /// `run process "redis-server" on n1..n3`, `setup "initdb ."`, `ready "pg_isready"`, `leader prints "elected"`,
-/// `files "programs"` and `spin-limit 30s`.
+/// `image "redis.tar"`, `date "2027-01-01"`, `files "programs"` and `spin-limit 30s`.
 enum ProcessStatements {
     /// The lines that take the place of `run` in the section `cluster`.
     static let forms: [Form<Void>] = [
@@ -22,6 +22,16 @@ enum ProcessStatements {
             let probe = try parser.probe()
             parser.changeProcesses { $0.leaderProbes.append(probe) }
         },
+        Form(word: "image", mayRepeat: true) { (parser: inout Parser) throws(Scenario.ParseError) in
+            let archive = try parser.string("the archive of an image")
+            let image = Scenario.Processes.Command(
+                text: archive, target: parser.accept("on") ? try parser.target(.setup) : nil)
+            parser.changeProcesses { $0.images.append(image) }
+        },
+        Form(word: "date") { (parser: inout Parser) throws(Scenario.ParseError) in
+            let date = try parser.string("a date in quotes, such as \"2028-02-29\"")
+            parser.changeProcesses { $0.date = date }
+        },
         Form(word: "files") { (parser: inout Parser) throws(Scenario.ParseError) in
             let folder = try parser.string("a folder")
             parser.changeProcesses { $0.files = folder }
@@ -34,7 +44,7 @@ enum ProcessStatements {
 
     static func write(_ processes: Scenario.Processes, to printer: inout ScenarioPrinter) {
         let lists: [(words: Bytes, commands: [Scenario.Processes.Command])] = [
-            ("setup", processes.setups), ("run process", processes.commands),
+            ("image", processes.images), ("setup", processes.setups), ("run process", processes.commands),
         ]
         for (words, commands) in lists {
             for command in commands {
@@ -46,10 +56,11 @@ enum ProcessStatements {
         }
         for probe in processes.readyProbes { write(probe, as: "ready", to: &printer) }
         for probe in processes.leaderProbes { write(probe, as: "leader", to: &printer) }
-        if let files = processes.files {
+        let texts: [(word: Bytes, text: Bytes?)] = [("date", processes.date), ("files", processes.files)]
+        for case (let word, let text?) in texts {
             printer.newLine()
-            printer.word("files")
-            printer.string(files)
+            printer.word(word)
+            printer.string(text)
         }
         guard let limit = processes.spinLimit else { return }
         printer.newLine()

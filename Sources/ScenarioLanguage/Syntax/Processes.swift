@@ -56,6 +56,10 @@ extension Scenario {
         package var leaderProbes: [Probe] = []
         /// The folder that hosts see as `$MESH_FILES`, relative to the scenario's file.
         package var files: Bytes?
+        /// The archives of container images, relative to the scenario's file; a later one replaces an earlier one.
+        package var images: [Command] = []
+        /// The date at the start, as `mesh run --date` takes it.
+        package var date: Bytes?
         /// For how long in real time a thread may run without a system call.
         package var spinLimit: Interval?
     }

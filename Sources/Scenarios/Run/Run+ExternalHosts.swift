@@ -10,6 +10,8 @@ package struct HostReport: Sendable {
         package let statement: Int
     }
 
+    /// Undoes what the hosts have done to the calling thread, before the run returns to its caller.
+    package var releaseThread: (@Sendable () -> Void)?
     /// Why the run cannot continue.
     package var abortReason: String?
     /// Why the verdict would be unknown if the run ended now.
@@ -67,6 +69,8 @@ extension RunObservers {
         _read { yield recorder.hostReport }
         _modify { yield &recorder.hostReport }
     }
+
+    package var hasTrace: Bool { recorder.hasTrace }
 
     /// Whether a trace is being written for programs to compare, rather than for people to read.
     package var tracesDetails: Bool {

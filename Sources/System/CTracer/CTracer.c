@@ -2,6 +2,7 @@
 #include "CTracer.h"
 
 #if defined(__linux__) && defined(__x86_64__)
+#include <cpuid.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -16,6 +17,7 @@ long mesh_system_call(long number, long a, long b, long c, long d, long e, long 
 }
 
 long mesh_spawn_self(const char *argument, long socket) {
+    mesh_set_traps(0);
     posix_spawn_file_actions_t actions;
     posix_spawn_file_actions_init(&actions);
     posix_spawn_file_actions_adddup2(&actions, socket, 3);
@@ -62,6 +64,12 @@ long mesh_receive_descriptor(long socket) {
     return number;
 }
 
+long mesh_cpuid(long leaf, long subleaf, long registers) {
+    unsigned *words = (unsigned *)registers;
+    __cpuid_count((unsigned)leaf, (unsigned)subleaf, words[0], words[1], words[2], words[3]);
+    return 0;
+}
+
 static void do_nothing(int signal) { (void)signal; }
 
 void mesh_catch_alarms(void) { sigaction(SIGALRM, &(struct sigaction){.sa_handler = do_nothing}, NULL); }
@@ -72,5 +80,6 @@ long mesh_system_call(long number, long a, long b, long c, long d, long e, long 
 long mesh_spawn_self(const char *argument, long socket) { return not_implemented; }
 long mesh_send_descriptor(long socket, long descriptor) { return not_implemented; }
 long mesh_receive_descriptor(long socket) { return not_implemented; }
+long mesh_cpuid(long leaf, long subleaf, long registers) { return not_implemented; }
 void mesh_catch_alarms(void) {}
 #endif

@@ -80,6 +80,13 @@ struct TCPConnectionTests {
         }
     }
 
+    @Test("Only the end that closes first lingers")
+    func lingers() {
+        var conversation = Conversation(seed: 1, lossPercent: 0, texts: [[], text])
+        while conversation.step() {}
+        #expect(conversation.ends.map(\.mustLinger) == [true, false])
+    }
+
     @Test("Without any answer, connecting ends after 127 s as in Linux")
     func givesUp() {
         var conversation = Conversation(seed: 1, lossPercent: 100, texts: [[], []])

@@ -160,7 +160,8 @@ class ReportTests(MeshTest):
     def test_system_calls_come_on_request_and_name_files(self):
         self.scenario("", "import os\nos.fsync(os.open('a', os.O_CREAT))\nos.rename('a', 'b')")
         self.assertNotIn("fsync(", self.mesh("trace", "test.mesh"))
-        self.assertRegex(self.mesh("trace", "test.mesh", "--calls"), r'(?s)fsync\(3<a>.*rename\("a", "b"')
+        calls = self.mesh("trace", "test.mesh", "--calls")
+        self.assertRegex(calls, r'(?s)fsync\(descriptor=3<a>.*rename\(path="a", newPath="b"')
 
     def test_each_workload_counts_its_operations(self):
         client = """

@@ -61,7 +61,7 @@ class RunTests(MeshTest):
         self.assertNotEqual(first, self.mesh("run", "--seed", "2", "--", "sh", "-ec", script))
 
     def test_names_what_is_not_simulated_and_the_first_call_that_differs(self):
-        self.assertIn("cat reads /proc/vmstat", self.mesh("run", "--", "cat", "/proc/vmstat"))
+        self.assertIn("cat reads /proc/interrupts", self.mesh("run", "--", "cat", "/proc/interrupts"))
         program = "import ctypes; ctypes.CDLL(None).syscall(159, ctypes.create_string_buffer(300))"
         self.assertIn("calls adjtimex", self.mesh("run", "--", "python3", "-c", program))
         self.write("count", "")

@@ -323,9 +323,9 @@ class VerdictTests(MeshTest):
         self.mesh("fuzz", "test.mesh", "--seeds", "1+1", "--explore", "branching")
 
     def test_a_campaign_shows_the_first_call_that_differs(self):
-        self.scenario("", "print(open('/proc/vmstat').read())")
+        self.scenario("", "print(open('/proc/interrupts').read())")
         text = self.mesh("fuzz", "test.mesh", "--seeds", "1+1", status=4)
-        self.assertIn("reads /proc/vmstat", text)
+        self.assertIn("reads /proc/interrupts", text)
         self.assertRegex(text, r"python3\[\d+\] \w+\(")
 
     def test_a_program_for_maelstrom_recovers_under_virtual_time(self):

@@ -9,7 +9,7 @@ from unittest import mock
 from xml.etree import ElementTree
 
 from programs import races
-from support import MeshTest
+from support import MESH, MeshTest
 
 
 class ThreadTest(MeshTest):
@@ -58,6 +58,19 @@ class RaceTests(ThreadTest):
             self.assertIn("mesh: ", self.mesh("run", *words, "--", "true", status=2))
         self.assertIn("no thread has reached", self.mesh("run", "--preempt", "program=x,for=1ms", "--", "true"))
 
+    def test_a_command_that_does_not_start_is_no_failing_seed(self):
+        report = self.mesh("run", "--seed", "1..3", "--", "./misspelt", status=127)
+        self.assertIn("cannot be started", report)
+        self.assertNotIn("seed 1", report)
+
+    def test_missing_debug_registers_are_reported(self):
+        self.build(races.WITHOUT_DEBUG_REGISTERS)
+        (self.folder / "test").rename(self.folder / "without")
+        self.build(races.LOCKED_UPDATE)
+        command = ["./without", MESH, "run", "--seed", "1..20", "--", "./test"]
+        result = subprocess.run(command, cwd=self.folder, capture_output=True, text=True, check=True)
+        self.assertIn("for lack of debug registers", result.stderr)
+
     def test_a_scenario_preempts_threads_and_names_them(self):
         self.build(races.SERVER_WITH_RACE)
         node = '  run process "exec $MESH_FILES/test"\n'
@@ -100,6 +113,14 @@ class WaitTests(ThreadTest):
         slices = re.search(r"--preempt (\S+)", self.mesh("run", "--spin-limit", "1s", "--", "./test"))[1]
         self.assertRegex(self.mesh("run", "--verify", "--preempt", slices, "--", "./test"), r"^\d+\n$")
         self.mesh("run", "--seed", "1..4", "--spin-limit", "1s", "--verify", "--", "./test")
+
+    def test_a_loop_that_counts_repeats_in_a_scenario(self):
+        self.build(races.SPIN % "while (!flag) rounds++", "-O0")
+        self.scenario('  run process "sleep 0.1; $MESH_FILES/test"\n  spin-limit 1s\n', duration="8s")
+        self.assertNotIn("may differ", self.mesh("replay", "test.mesh", status=None))
+        first, second = (self.output(status=None) for _ in range(2))
+        self.assertGreater(int(first[0][2]), 0)
+        self.assertEqual(first, second)
 
     def test_a_timer_gets_its_turn_during_a_long_computation(self):
         self.build(races.TIMER_BESIDE_COMPUTATION, "-O1")

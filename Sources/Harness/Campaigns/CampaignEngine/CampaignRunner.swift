@@ -155,8 +155,8 @@ package enum CampaignRunner {
             didFinish()
             guard report.digest != branch.report.digest || report.verdict != branch.report.verdict else { continue }
             let hint = again.scenario.kind.nondeterminismHint.map { "; \($0)" } ?? ""
-            result.difference =
-                name.during { difference(again) } ?? "two further runs are equal: the difference is intermittent" + hint
+            let text = name.during { difference(again) } ?? "two further runs are equal: the difference is intermittent"
+            result.difference = text + hint
         }
         result.isVerified = true
     }

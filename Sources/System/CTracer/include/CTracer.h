@@ -12,6 +12,12 @@ long mesh_spawn_self(const char *argument, long socket);
 long mesh_send_descriptor(long socket, long descriptor);
 long mesh_receive_descriptor(long socket);
 
+/// Executes `cpuid`, and writes its four results of 32 bits to an address.
+long mesh_cpuid(long leaf, long subleaf, long registers);
+
+/// Makes the calling thread trap `rdtsc` and `cpuid` until it first uses one, or ends that. A child would inherit it.
+void mesh_set_traps(long are_on);
+
 /// Makes `SIGALRM` interrupt the blocking calls of this process, and do nothing else.
 void mesh_catch_alarms(void);
 

@@ -89,3 +89,23 @@ static void *work(void *unused) {
 }
 int main(void) { both(work, work); }
 """
+
+# Runs a command to which ptrace refuses the debug registers.
+WITHOUT_DEBUG_REGISTERS = """
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#define LOAD(offset) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offset)
+int main(int count, char **words) {
+    struct sock_filter code[] = {
+        LOAD(0), BPF_JUMP(BPF_JMP | BPF_JEQ, SYS_ptrace, 0, 5),
+        LOAD(16), BPF_JUMP(BPF_JMP | BPF_JEQ, 6, 0, 3),
+        LOAD(32), BPF_JUMP(BPF_JMP | BPF_JGE, 848, 0, 1),
+        BPF_STMT(BPF_RET, SECCOMP_RET_ERRNO | 5), BPF_STMT(BPF_RET, SECCOMP_RET_ALLOW),
+    };
+    struct sock_fprog filter = {8, code};
+    prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
+    return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) || execv(words[1], words + 1);
+}
+"""

@@ -31,6 +31,8 @@ package struct ExternalRunRecord: Sendable {
     package var faults: [Fault]
     package var lines: [OutputLine] = []
     package var history: HistoryFile?
+    /// Adds to the folder of a bundle what another machine needs to replay the run.
+    package var writeOtherFiles: @Sendable (_ folder: String) throws -> Void = { _ in }
     /// Whether the last steps and messages help to understand the failure, as they do for a broken invariant.
     package var showsLastEvents: Bool = false
 

@@ -2,6 +2,7 @@ import CommandSupport
 package import MeshCore
 package import Scenarios
 package import Simulator
+import Synchronization
 
 /// The first screen of a failure of external programs: the evidence, the faults and leaders, and the logs.
 package struct FailureExplanation: Sendable {
@@ -15,6 +16,9 @@ package struct FailureExplanation: Sendable {
     private static let fileLimit: Int = 6
     private static let fileIndent: String = "  "
     private static let logLimits: ClosedRange<Int> = 8...16
+    /// A replay shows only its first few failures, but parallel runs end in any order.
+    private static let keptLimit: Int = 16
+    private static let kept: Mutex<[Digest: FailureExplanation]> = Mutex([:])
 
     package let record: ExternalRunRecord
     private let violation: Violation
@@ -31,17 +35,34 @@ package struct FailureExplanation: Sendable {
         isOfSameRun = (original ?? report).digest == report.digest
     }
 
-    /// Repeats the run of a report, because reports do not keep logs.
+    /// Keeps the explanation of a finished run for ``init(_:of:until:)``, because reports do not keep logs.
+    package static func keep(_ run: any ErasedRun) {
+        guard kept.withLock({ $0.count < keptLimit }), let explanation = FailureExplanation(of: run) else { return }
+        kept.withLock { $0[run.report.digest] = explanation }
+    }
+
+    /// Repeats the run of a report, unless its explanation was kept.
     package init?(_ report: Report, of scenario: Scenario, until limit: Instant? = nil) {
         guard scenario.kind is any ExternalInspector, report.violation != nil else { return nil }
+        if let explanation = Self.kept.withLock({ $0[report.digest] }) {
+            self = explanation
+            return
+        }
         var run = scenario.run(seed: report.seed, until: limit)
+        self.init(finishing: &run, original: report)
+    }
+
+    init?(finishing run: inout any ErasedRun, original report: Report) {
         var status = StatusLine()
-        while !run.advance(events: scenario.policy.cost.eventsPerUpdate) {
+        while !run.advance(events: run.scenario.policy.cost.eventsPerUpdate) {
             status.show { _ in "collecting the logs of seed \(report.seed): \(run.now.seconds()) of \(report.end)" }
         }
         status.clear()
         self.init(of: run, original: report)
     }
+
+    /// Drops what was kept for the runs that have been shown.
+    package static func forgetAll() { kept.withLock { $0 = [:] } }
 
     /// The first screen: the evidence, the faults, the leaders and the logs.
     package var lines: [String] { Self.lines(of: violation) + summary }

@@ -1,6 +1,6 @@
 import CPages
 import CommandSupport
-import Foundation
+package import Foundation
 import MeshCore
 
 /// The version of Mesh.
@@ -16,11 +16,16 @@ package enum Build {
         guard let file = Platform.executable, let data = try? Data(contentsOf: file, options: .alwaysMapped) else {
             return ""
         }
+        return fingerprint(of: data)
+    }()
+
+    /// A fingerprint of a file, which may be mapped and larger than the memory.
+    package static func fingerprint(of data: Data) -> String {
         var digest = Digest()
         digest.mix(data.count)
         for start in stride(from: 0, to: data.count, by: 1 << 16) {
             digest.mix(Bytes([UInt8](data[start..<min(start + 1 << 16, data.count)])))
         }
         return digest.description
-    }()
+    }
 }

@@ -71,7 +71,7 @@ package struct FailureBundle {
             try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
             let others = (0..<OtherCauses.limit).map(Self.fileName(ofOtherCause:))
             let logs = try FileManager.default.contentsOfDirectory(atPath: folder).filter(ExternalRunRecord.isLog)
-            let ofPrograms = ["history.jsonl", "history.edn", "faults.txt"] + logs
+            let ofPrograms = ["history.jsonl", "history.edn", "faults.txt", "environment.json", "files"] + logs
             for old in ["shrunk.mesh", "report.txt", "trace.jsonl", "run.html"] + ofPrograms + others {
                 try? FileManager.default.removeItem(atPath: path(old))
             }
@@ -104,7 +104,11 @@ package struct FailureBundle {
         let smallest = shrunk?.scenario ?? scenario
         diskModel = DiskModelCheck(smallest, shrunk?.report ?? first, limit: deadline - .now, stop: stop)
         searchOtherCauses(budget: budget, time: deadline - .now, stop: stop)
-        if folder != nil || needsReport || !stop.isRaised {
+        var run = smallest.run(seed: replaySeed, trace: .jsonLines)
+        run.omitSystemCalls()
+        if folder != nil, smallest.kind is any ExternalInspector {
+            explanation = FailureExplanation(finishing: &run, original: shrunk?.report ?? first)
+        } else if folder != nil || needsReport || !stop.isRaised {
             explanation = FailureExplanation(shrunk?.report ?? first, of: smallest)
         }
         if folder != nil || needsReport { text = report }
@@ -113,9 +117,7 @@ package struct FailureBundle {
         for (index, other) in otherCauses.enumerated() { try write(Self.fileName(ofOtherCause: index), other.text) }
         try write("report.txt", text)
         if let explanation { try write(explanation) }
-        var run = smallest.run(seed: replaySeed, trace: .jsonLines)
-        run.omitSystemCalls()
-        _ = run.advance()
+        if !run.isOver { _ = run.advance() }
         try Files.replace(path("trace.jsonl"), with: run.takeTrace())
         try Files.replace(path("run.html"), with: smallest.run(seed: replaySeed).page(from: nil).bytes)
         isFinished = true
@@ -157,6 +159,9 @@ package struct FailureBundle {
     private func write(_ explanation: FailureExplanation) throws {
         try write("faults.txt", explanation.allFaults.map { "\($0)\n" }.joined())
         for (name, bytes) in explanation.record.files { try Files.replace(path(name), with: bytes) }
+        do { try explanation.record.writeOtherFiles(path("")) } catch {
+            throw UsageError("\(path("")): cannot be written: \(Files.reason(error))")
+        }
     }
 
     package var record: TallyRecord.BundleRecord {

@@ -11,11 +11,13 @@ package protocol SubjectKind: Sendable {
     func resolvePaths(in scenario: inout Scenario, ofFile path: String)
     /// Throws if this machine cannot run a scenario.
     func checkRunnable(_ file: ScenarioFile) throws
+    /// Looks at a whole run that `mesh replay` has made.
+    func didReplay(_ file: ScenarioFile, _ report: Report)
     /// Throws if the runs of a scenario lack a part that a command is asked to export.
     func checkExport(of part: RunPart, _ file: ScenarioFile) throws
     /// What precedes the names of the coverage marks that the user's programs declare, if they can.
     var markPrefix: String? { get }
-    /// What to suspect if two runs of one seed differ only sometimes.
+    /// What to suspect if two runs of one seed differ.
     var nondeterminismHint: String? { get }
 }
 
@@ -23,6 +25,7 @@ extension SubjectKind {
     package func policy(for scenario: Scenario) -> CampaignPolicy { .stateMachines }
     package func resolvePaths(in scenario: inout Scenario, ofFile path: String) {}
     package func checkRunnable(_ file: ScenarioFile) throws {}
+    package func didReplay(_ file: ScenarioFile, _ report: Report) {}
     package func checkExport(of part: RunPart, _ file: ScenarioFile) throws {}
     package var markPrefix: String? { nil }
     package var nondeterminismHint: String? { nil }

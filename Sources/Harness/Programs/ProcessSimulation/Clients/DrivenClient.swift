@@ -26,6 +26,10 @@ struct DrivenClient: Sendable {
     var call: Call?
     /// The node for which its adapter was started; `nil` if none runs.
     var adapterNode: NodeID?
+    /// Until when its adapter may still answer a call that has timed out.
+    var lateUntil: Instant?
+    /// Whether its adapter has lost its connections by a timeout, and has not completed an operation since.
+    var wasInterrupted: Bool = false
     var hasReplied: Bool = false
     var hasInvoked: Bool = false
     var isFrozen: Bool = false

@@ -12,8 +12,7 @@ extension HostEffects {
         observers.cluster.endInterimAuditIfOver(at: now)
         guard let client = observers.cluster.driver?.clients[index], client.due == now else { return }
         guard client.call == nil else {
-            // A late reply would be taken for that of the next call.
-            observers.cluster.stopAdapter(on: host, now)
+            observers.cluster.interruptAdapter(on: host, now)
             return complete(AdapterReply(outcome: .info, error: "no reply within \(client.timeout)"), &observers)
         }
         let nodes = observers.cluster.currentDirectory
@@ -28,17 +27,30 @@ extension HostEffects {
     mutating func takeReply(_ line: [UInt8], _ observers: inout ProcessObservers) {
         let index = host - observers.cluster.nodeCount
         guard let kind = observers.cluster.driver?.generator.kind, line.contains(where: { $0 > 32 }) else { return }
+        guard observers.cluster.driver?.clients[index].lateUntil.take() == nil else { return }
         let text = String(decoding: line.prefix(200), as: UTF8.self)
         guard let call = observers.cluster.driver?.clients[index].call else {
             return abort("the adapter printed \(text) unasked: print one line for each operation", &observers)
         }
         do {
             observers.cluster.driver?.clients[index].hasReplied = true
-            complete(try AdapterReply(line, to: call.operation, of: kind), &observers)
+            let reply = try AdapterReply(line, to: call.operation, of: kind)
+            // The adapter may never open its connection again.
+            if reply.error != nil, observers.cluster.wasInterrupted(host) {
+                observers.cluster.stopAdapter(on: host, context.time)
+            }
+            observers.cluster.driver?.clients[index].wasInterrupted = false
+            complete(reply, &observers)
         } catch {
             let request = call.operation.members(at: call.node).description
             abort("the adapter answered \(request) with \(text), but \(error.text)", &observers)
         }
+    }
+
+    /// Takes the end of an adapter that has not survived the reset of its connections.
+    mutating func didLoseAdapter(_ observers: inout ProcessObservers) {
+        observers.cluster.stopAdapter(on: host, context.time)
+        complete(AdapterReply(outcome: .info, error: "the adapter ended after a timeout"), &observers)
     }
 
     private mutating func complete(_ reply: AdapterReply, _ observers: inout ProcessObservers) {
@@ -57,6 +69,9 @@ extension HostEffects {
 }
 
 extension ProcessCluster {
+    /// How long an adapter has to notice that its connections are gone, which takes well below a millisecond.
+    private static let lateness: Interval = .milliseconds(20)
+
     mutating func startDrivenClients() {
         for (index, client) in (driver?.clients ?? []).enumerated() {
             driver?.clients[index].due = client.nextTurn(after: nil, index: index, random)
@@ -93,7 +108,10 @@ extension ProcessCluster {
 
     /// An adapter serves one node for all its life, so that a connection that it keeps never leads to another.
     fileprivate mutating func send(_ call: DrivenClient.Call, to host: Int, _ now: Instant) {
-        if driver?.clients[host - nodeCount].adapterNode != call.node {
+        // A late reply would be taken for that of this call.
+        if driver?.clients[host - nodeCount].adapterNode != call.node
+            || driver?.clients[host - nodeCount].lateUntil != nil
+        {
             stopAdapter(on: host, now)
             driver?.clients[host - nodeCount].adapterNode = call.node
             hosts[host].launchAdapter(for: call.node)
@@ -101,7 +119,27 @@ extension ProcessCluster {
         add(.input(call.operation.members(at: call.node).encoded(.minimal) + [10]), to: host, after: now)
     }
 
+    /// Ends a call that has timed out.
+    ///
+    /// Most adapters answer once their connections are reset, which saves a new start.
+    fileprivate mutating func interruptAdapter(on host: Int, _ now: Instant) {
+        // A library may keep a lock alive that it has acquired too late.
+        guard driver?.generator.kind != .lock else { return stopAdapter(on: host, now) }
+        driver?.clients[host - nodeCount].lateUntil = now + Self.lateness
+        driver?.clients[host - nodeCount].wasInterrupted = true
+        add(.resetConnections, to: host, after: now)
+        schedule(.endLateCall(host: host), at: now + Self.lateness)
+    }
+
+    func wasInterrupted(_ host: Int) -> Bool { driver?.clients[host - nodeCount].wasInterrupted == true }
+
+    mutating func stopAdapterIfLate(on host: Int, _ now: Instant) {
+        if driver?.clients[host - nodeCount].lateUntil == now { stopAdapter(on: host, now) }
+    }
+
     fileprivate mutating func stopAdapter(on host: Int, _ now: Instant) {
+        driver?.clients[host - nodeCount].lateUntil = nil
+        driver?.clients[host - nodeCount].wasInterrupted = false
         guard driver?.clients[host - nodeCount].adapterNode.take() != nil else { return }
         hosts[host].partialLines = SortedMap()
         add(.kill, to: host, after: now)

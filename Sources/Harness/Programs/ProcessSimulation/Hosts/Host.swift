@@ -52,6 +52,8 @@ struct Host: Sendable {
 
     /// How long a program may take to stop; "docker stop" waits as long.
     static let shutdownTime: Interval = .seconds(10)
+    /// The nanoseconds within which the first step of a node is that of the run's start.
+    private static let latestReuse: Int = 1_000
     /// The only command that gets input.
     static let adapterNumber: Int = 0
     /// Beyond the numbers of all other commands.
@@ -149,6 +151,36 @@ extension Host {
         "PATH", "HOME", "LD_LIBRARY_PATH", "PYTHONPATH", "JAVA_HOME", "CLASSPATH", "NODE_PATH",
     ]
 
+    static var inheritedVariables: [(name: String, value: String)] {
+        let variables = ProcessInfo.processInfo.environment
+        return inheritedNames.compactMap { name in variables[name].map { (name, $0) } }
+    }
+
+    /// Gives a node the files and the variables of an image, in place of those of the machine.
+    private mutating func use(image archive: String) {
+        // A command has reported an archive that cannot be loaded; the host then fails to start.
+        let image = try? ContainerImage.load(archive)
+        let usual = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/tmp"]
+        let own = settings.environment.dropFirst(Self.inheritedVariables.count)
+        var names: Set<Substring> = []
+        settings.environment = ((image?.environment ?? []) + usual + own).filter {
+            names.insert($0.prefix { $0 != "=" }).inserted
+        }
+        settings.image = image?.root ?? archive
+    }
+
+    /// Lets a node that starts with its run copy the disk that its setup has made before.
+    ///
+    /// - Parameter calm: For how long nothing happens that a running setup could notice.
+    mutating func reuseSetup(in request: inout HostRequest, calm: Interval) {
+        guard isSettingUp, request.time < Self.latestReuse,
+            case .launch(PreparedDisk.command, let arguments)? = request.actions.first,
+            let disk = PreparedDisk.after(arguments, on: settings, date: request.conditions.epoch),
+            disk.duration < calm.nanoseconds
+        else { return }
+        (settings.preparedDisk, request.actions[0]) = (disk, .reuseSetup)
+    }
+
     /// Returns the nodes of a scenario and then its clients, each client with its workload.
     static func all(of scenario: Scenario) -> [(host: Host, workload: Scenario.Workload?)] {
         let processes = scenario.cluster.custom?.processes
@@ -158,9 +190,8 @@ extension Host {
         }
         let addresses =
             nodes.indices.map { HostAddress.node($0 + 1) } + clients.indices.map { HostAddress.client($0 + 1) }
-        let inherited = ProcessInfo.processInfo.environment
         let shared =
-            inheritedNames.compactMap { name in inherited[name].map { "\(name)=\($0)" } } + [
+            inheritedVariables.map { "\($0)=\($1)" } + [
                 "LANG=C.UTF-8", "TZ=UTC", "PYTHONUNBUFFERED=1", "MESH_FILES=\(HostSettings.filesFolder)",
                 "MESH_NODES=" + nodes.map { "\($0)" }.joined(separator: " "),
                 "ANTITHESIS_SDK_LOCAL_OUTPUT=\(HostSettings.assertionsFile)",
@@ -178,6 +209,7 @@ extension Host {
                 (commands ?? []).filter { scenario.nodes(of: $0.target).contains(node) }.map(\.text.text)
             }
             var host = Host(node: node, settings: settings(address, []), command: texts(processes?.commands).last)
+            if let archive = texts(processes?.images).last { host.use(image: archive) }
             host.readyProbe = processes?.readyProbes.last { scenario.nodes(of: $0.target).contains(node) }?.test
             host.leaderProbe = processes?.leaderProbes.last { scenario.nodes(of: $0.target).contains(node) }?.test
             let setups = texts(processes?.setups)

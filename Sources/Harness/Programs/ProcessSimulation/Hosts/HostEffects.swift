@@ -59,7 +59,7 @@ struct HostEffects {
             }
         case .transferFault(let fault): observers.hostReport.effectiveFaults.append(Bytes(stringLiteral: fault.name))
         case .crashed(let text) where context.node == NodeID(0) && observers.cluster.driver != nil:
-            abort("in the adapter, \(text)", &observers)
+            if !observers.cluster.wasInterrupted(host) { abort("in the adapter, \(text)", &observers) }
         case .crashed(let text):
             // A program may abort on purpose when it loses one of its processes.
             if observers.cluster.hosts[host].service?.countBeforeKill != nil, text.hasSuffix("SIGABRT") { return }
@@ -73,9 +73,10 @@ struct HostEffects {
             observers.hostReport.notePreemption(at: Bytes(preemption.text), on: context.node)
             observers.trace("\(name): \(thread.title) is \(preemption.summary)", context)
         case .threads(.loops(let slices)) where context.node != NodeID(0):
-            HostWarnings.warnOnce(
-                "a loop gets time slices late, without the line: at 0s preempt \"\(slices.text)\" on all")
-        case .needsInput, .killed, .corrupted, .threads, .opens: break
+            HostWarnings.printOnce(
+                "mesh: a loop costs the spin limit; to save that time, add: at 0s preempt \"\(slices.text)\" on all")
+        case .opens(let path, _, _): if observers.hasTrace { observers.cluster.inputs.insert(path) }
+        case .needsInput, .killed, .corrupted, .threads: break
         }
     }
 
@@ -173,6 +174,7 @@ struct HostEffects {
             .probe where cannotStart, .adapter where cannotStart:
             abort(
                 "a program is missing or not executable: \(ending); install it, or add its folder to PATH", &observers)
+        case .adapter where observers.cluster.wasInterrupted(host): didLoseAdapter(&observers)
         case .adapter:
             abort("the adapter \(ending); it must keep running, and answer errors with fail or info", &observers)
         case .probe: observers.cluster.probeDidExit(on: host, succeeded: status == 0, context.time)

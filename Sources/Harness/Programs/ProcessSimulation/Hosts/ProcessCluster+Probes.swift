@@ -51,7 +51,7 @@ extension ProcessCluster {
     /// Looks for the texts of `ready prints` and `leader prints` in a line of a node.
     mutating func scan(_ line: [UInt8], of host: Int, _ now: Instant) {
         func matches(_ probe: Scenario.Processes.Probe.Test?) -> Bool {
-            if case .prints(let text)? = probe { line.firstRange(of: text.slice) != nil } else { false }
+            if case .prints(let text)? = probe { line.contains(text) } else { false }
         }
         if matches(hosts[host].readyProbe) { directory.entries[host].isReady = true }
         guard matches(hosts[host].leaderProbe) else { return }
@@ -74,5 +74,13 @@ extension ProcessCluster {
         }
         hosts[host].boot()
         wake(host, after: now)
+    }
+}
+
+extension [UInt8] {
+    /// The search of the standard library is not specialised for bytes.
+    fileprivate func contains(_ text: Bytes) -> Bool {
+        let part: ArraySlice<UInt8> = text.slice
+        return indices.contains { self[$0] == part.first && self[$0...].starts(with: part) }
     }
 }

@@ -29,6 +29,10 @@ extension ProcessCluster {
     static func run(
         _ simulation: inout Simulation<ProcessNode>, until end: Instant, observing observers: inout ProcessObservers
     ) -> Bool {
+        if observers.hostReport.releaseThread == nil {
+            VirtualHost.matchProcessorMode(true)
+            observers.hostReport.releaseThread = { VirtualHost.matchProcessorMode(false) }
+        }
         observers.noteFaults(at: simulation.now)
         observers.cluster.setClientPauses(observers.hostReport.clientPauses, at: simulation.now)
         if observers.hostReport.isHealDue { observers.cluster.heal(at: simulation.now) }
@@ -101,6 +105,7 @@ extension ProcessCluster {
         case .driveClient(let host):
             var effects = HostEffects(host, simulation.eventContext(at: NodeID(0)))
             effects.driveClient(&observers)
+        case .endLateCall(let host): observers.cluster.stopAdapterIfLate(on: host, now)
         case .stopClient(let host): observers.cluster.add(.terminate(1), to: host, after: now)
         }
     }
@@ -114,7 +119,10 @@ extension ProcessCluster {
         guard observers.cluster.hosts[index].frozenFor == nil else { return }
         let clock = node.map { simulation.clock(of: $0) } ?? NodeClock()
         var request = request(for: observers.cluster.hosts[index], clock, &simulation)
-        request.conditions.reportsCalls = observers.tracesDetails
+        request.conditions.epoch += observers.cluster.date
+        (request.conditions.reportsCalls, request.conditions.reportsInputs) = (
+            observers.tracesDetails, observers.hasTrace
+        )
         if node != nil, !observers.cluster.hosts[index].isSettingUp {
             request.conditions.watchDiskCalls(for: observers)
         }
@@ -139,7 +147,7 @@ extension ProcessCluster {
         // Rounding, or a change of the clock's rate, must not make an alarm early.
         let alarm = host.alarm.flatMap { $0.time <= simulation.now ? $0.local : nil }
         var request = HostRequest(time: max(elapsed, alarm ?? 0), actions: host.actions)
-        request.conditions.epoch = Int(NodeClock.epoch + clock.offset.nanoseconds)
+        request.conditions.epoch = Int(clock.offset.nanoseconds)
         guard let node = host.node, !host.isSettingUp else { return request }
         // A step of a node that is slowed down by a factor of one takes 100 microseconds.
         request.conditions.slowdown = max(Int(simulation.stepLength(of: node).nanoseconds / 100_000), 1)
@@ -165,10 +173,12 @@ extension ProcessCluster {
     }
 
     private mutating func exchange(_ request: HostRequest, with index: Int) -> HostResponse {
+        var request = request
         hosts[index].actions = []
         if request.actions.contains(.corruptDisk) { (hosts[index].isDamaged, hosts[index].dueBitRot) = (true, 0) }
         if hosts[index].machine == nil {
             hosts[index].settings.seed = random.bits(.hostSeed, UInt64(hosts[index].settings.address))
+            hosts[index].reuseSetup(in: &request, calm: calmStart)
             hosts[index].machine = VirtualHost(hosts[index].settings)
         }
         return hosts[index].machine?.step(request) ?? HostResponse(events: [])

@@ -17,6 +17,7 @@ struct ProcessCluster: Sendable {
         case startClient(host: Int)
         case stopClient(host: Int)
         case driveClient(host: Int)
+        case endLateCall(host: Int)
         case probe(host: Int)
         case endShutdown(host: Int)
     }
@@ -57,9 +58,15 @@ struct ProcessCluster: Sendable {
     var lastHeard: SortedMap<Int, Instant> = SortedMap()
     /// How often each node has stopped.
     var incarnations: [Int]
+    /// The files of the machine that programs have used, if the run has a trace.
+    var inputs: Set<String> = []
+    /// The date at the start, in nanoseconds since 1970.
+    let date: Int
     let random: Random
     let nodeCount: Int
     let savesSetups: Bool
+    /// The time before the first line that a running setup could notice.
+    let calmStart: Interval
 
     private let tearsWrites: Bool
     private let hasExpectations: Bool
@@ -72,6 +79,9 @@ struct ProcessCluster: Sendable {
 
     /// - Parameter scenario: The scenario as sampled for one seed.
     init(_ scenario: Scenario) {
+        date =
+            scenario.cluster.custom?.processes?.date.flatMap { CalendarDate($0.text)?.nanoseconds }
+            ?? Int(NodeClock.epoch)
         random = Random(seed: scenario.seeds[0])
         nodeCount = Int(scenario.cluster.nodeCount)
         incarnations = [Int](repeating: 0, count: nodeCount)
@@ -85,6 +95,7 @@ struct ProcessCluster: Sendable {
         directory = NodeDirectory(nodeCount: nodeCount, areReady: !hasReadyLine)
         tearsWrites = scenario.disk.tornWrites ?? false
         hasExpectations = !scenario.expectations.isEmpty
+        calmStart = scenario.timeline.compactMap(\.earliestDisturbanceOfSetup).min() ?? scenario.end
         savesSetups = scenario.timeline.contains {
             if case .event(let event) = $0, case .operate(.rollBackDisk, _) = event.action { true } else { false }
         }
@@ -223,6 +234,18 @@ extension Host {
             }
         }
         return nil
+    }
+}
+
+extension Scenario.TimelineStatement {
+    /// A crash simply ends a setup, and the faults of disks and networks do not reach one that runs alone.
+    fileprivate var earliestDisturbanceOfSetup: Interval? {
+        guard case .event(let event) = self, case .at(let time) = event.trigger else { return nil }
+        switch event.action {
+        case .operate(.preempt, _): return nil
+        case .operate, .clock, .pause: return time.value
+        case _: return nil
+        }
     }
 }
 

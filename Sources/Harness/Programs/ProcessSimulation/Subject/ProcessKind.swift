@@ -16,20 +16,33 @@ package struct ProcessKind: ProcessInspector {
     package var subject: any Subject.Type { ProcessSubject.self }
     package var markPrefix: String? { Self.markPrefix }
 
+    package var nondeterminismHint: String? { VirtualHost.randomnessHint }
+
     package func policy(for scenario: Scenario) -> CampaignPolicy {
         CampaignPolicy(branching: .byRepeating, cost: .processes)
     }
 
-    /// Makes the folder of `$MESH_FILES` absolute, so that copies of the scenario run from any place.
+    /// Makes the folder of `$MESH_FILES` and the images absolute, so that copies of the scenario run from any place.
     package func resolvePaths(in scenario: inout Scenario, ofFile path: String) {
         guard let processes = scenario.cluster.custom?.processes else { return }
         let file = URL(fileURLWithPath: path).resolvingSymlinksInPath()
         // A pipe has no folder.
         let isInFolder = !path.hasPrefix("/dev/") || path.hasPrefix("/dev/shm/")
         let base = isInFolder ? file.deletingLastPathComponent().path : FileManager.default.currentDirectoryPath
-        let folder = processes.files.map { String(decoding: $0.slice, as: UTF8.self) } ?? "."
-        let absolute = URL(fileURLWithPath: folder.hasPrefix("/") ? folder : base + "/" + folder).standardized.path
-        scenario.cluster.custom?.processes?.files = Bytes(absolute)
+        let isInBundle = RunEnvironment.record(in: base) != nil
+        /// - Parameter copy: What stands for a path of another machine in a bundle.
+        func absolute(_ path: String, copy: String) -> Bytes {
+            let (named, copy) = (path.hasPrefix("/") ? path : "\(base)/\(path)", "\(base)/\(copy)")
+            let exists = FileManager.default.fileExists(atPath:)
+            return Bytes(
+                URL(fileURLWithPath: isInBundle && !exists(named) && exists(copy) ? copy : named).standardized.path)
+        }
+        scenario.cluster.custom?.processes?.files = absolute(
+            processes.files?.text ?? ".", copy: RunEnvironment.filesName)
+        for (index, path) in processes.images.map(\.text.text).enumerated() {
+            let name = URL(fileURLWithPath: path).lastPathComponent
+            scenario.cluster.custom?.processes?.images[index].text = absolute(path, copy: name)
+        }
     }
 
     package func checkRunnable(_ file: ScenarioFile) throws {
@@ -42,7 +55,28 @@ package struct ProcessKind: ProcessInspector {
             guard case .operate(.preempt(let point), _) = event.action, Preemption(point.text) == nil else { continue }
             throw UsageError("\(file.path): \"\(point)\" is not a point of preemption", hint: Preemption.syntaxHint)
         }
+        let processes = file.scenario.cluster.custom?.processes
+        if let date = processes?.date, CalendarDate(date.text) == nil {
+            throw UsageError("\(file.path): \"\(date)\" is not a date", hint: CalendarDate.syntaxHint)
+        }
         if let reason = VirtualHost.unavailableReason { throw UsageError(reason) }
+        for image in processes?.images ?? [] { _ = try ContainerImage.load(image.text.text) }
+        guard let record = RunEnvironment.record(in: file.folder),
+            case let differences = RunEnvironment.differences(from: record, for: file.scenario), !differences.isEmpty
+        else { return }
+        let headline = "warning: the run may differ from that of this bundle, because its environment does:"
+        HostWarnings.printOnce(([headline] + differences).joined(separator: "\n  "))
+    }
+
+    /// No list of dependencies is complete, so the run itself is compared too.
+    package func didReplay(_ file: ScenarioFile, _ report: Report) {
+        let isShrunk = FileManager.default.fileExists(atPath: "\(file.folder)/shrunk.mesh")
+        guard URL(fileURLWithPath: file.path).lastPathComponent == (isShrunk ? "shrunk.mesh" : "scenario.mesh"),
+            let record = RunEnvironment.record(in: file.folder), record["seed"]?.literal == "\(report.seed)",
+            record["digest"]?.string != report.digest.description
+        else { return }
+        HostWarnings.printOnce(
+            "warning: this run differs from the one in the bundle's trace.jsonl, so it may not show that failure")
     }
 
     package func checkExport(of part: RunPart, _ file: ScenarioFile) throws {
@@ -56,7 +90,11 @@ package struct ProcessKind: ProcessInspector {
 
     package func record(of run: any ErasedRun) -> ExternalRunRecord {
         var record = ExternalRunRecord(run)
-        (run as? BasicRun<ProcessSubject>)?.dialect.cluster.complete(&record, for: run.report.violation?.property)
+        guard let cluster = (run as? BasicRun<ProcessSubject>)?.dialect.cluster else { return record }
+        cluster.complete(&record, for: run.report.violation?.property)
+        record.writeOtherFiles = { [scenario = run.scenario, inputs = cluster.inputs, report = run.report] in
+            try RunEnvironment(of: scenario, inputs: inputs).write(into: $0, report: report)
+        }
         return record
     }
 
@@ -72,5 +110,11 @@ package struct ProcessKind: ProcessInspector {
             _ = machine.step(HostRequest(time: 0, actions: [.detach]))
             return machine.processes.map { (host.name, $0.id, $0.command) }
         }
+    }
+}
+
+extension ScenarioFile {
+    fileprivate var folder: String {
+        URL(fileURLWithPath: path).resolvingSymlinksInPath().deletingLastPathComponent().path
     }
 }

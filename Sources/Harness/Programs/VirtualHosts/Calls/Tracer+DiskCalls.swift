@@ -13,26 +13,17 @@ extension Tracer {
         guard conditions.reportsDiskCalls || !conditions.stopsBefore.isEmpty || !conditions.stopsAfter.isEmpty,
             let number = thread.call.number
         else { return nil }
-        func path(_ index: Int) -> Path { thread.resolve(thread[index]) }
-        func path(in index: Int) -> Path { thread.resolve(thread[index + 1], in: thread[index]) }
         switch number {
-        case .write, .writev, .pwrite64, .pwritev, .pwritev2, .sendfile:
-            return access(.write, file: thread.descriptor(thread[0]))
-        case .open: return access(opening: path(0), flags: thread[1])
-        case .openat: return access(opening: path(in: 0), flags: thread[2])
-        case .creat: return access(opening: path(0), flags: OpenFlag.create | OpenFlag.truncate)
-        case .mkdir, .mknod: return access(.create, name: path(0))
-        case .mkdirat, .mknodat: return access(.create, name: path(in: 0))
-        case .link, .symlink: return access(.create, name: path(1))
-        case .linkat: return access(.create, name: path(in: 2))
-        case .symlinkat: return access(.create, name: path(in: 1))
-        case .unlink, .rmdir: return access(.unlink, name: path(0))
-        case .unlinkat: return access(.unlink, name: path(in: 0))
-        case .rename: return access(.rename, name: path(0))
-        case .renameat, .renameat2: return access(.rename, name: path(in: 0))
-        case .truncate: return access(.truncate, file: Descriptor(opening: path(0), OpenFlag.path))
-        case .ftruncate, .fallocate: return access(.truncate, file: thread.descriptor(thread[0]))
-        case .fsync, .fdatasync: return access(.sync, file: thread.descriptor(thread[0]))
+        case .write, .writev, .pwrite64, .pwritev, .pwritev2, .sendfile, .splice, .copy_file_range:
+            return access(.write, file: thread.file)
+        case .open, .openat, .creat: return access(opening: thread.path, flags: thread.openFlags)
+        case .mkdir, .mknod, .mkdirat, .mknodat: return access(.create, name: thread.path)
+        case .link, .symlink, .linkat, .symlinkat: return access(.create, name: thread.newPath)
+        case .unlink, .rmdir, .unlinkat: return access(.unlink, name: thread.path)
+        case .rename, .renameat, .renameat2: return access(.rename, name: thread.path)
+        case .truncate: return access(.truncate, file: Descriptor(opening: thread.path, OpenFlag.path))
+        case .ftruncate, .fallocate: return access(.truncate, file: thread.file)
+        case .fsync, .fdatasync: return access(.sync, file: thread.file)
         case .sync, .syncfs: return disk != nil && watches(.sync) ? DiskAccess(call: .sync, path: ".") : nil
         case .msync: return access(.sync, file: syncedMappings(of: thread).first?.file)
         case _: return nil
@@ -66,7 +57,7 @@ extension Tracer {
         guard watches(call), let disk, let file = file(), let status = file.status, disk.holds(status),
             status.linkCount > 0, status.kind == .regular || call == .sync
         else { return nil }
-        return DiskAccess(call: call, path: file.name.shortText)
+        return DiskAccess(call: call, path: file.name.onDisk.shortText)
     }
 
     private func access(_ call: DiskCall, name: Path) -> DiskAccess? {

@@ -1,28 +1,19 @@
 /// The calls that change files and their names, which the ``Disk`` must know of to undo them.
 extension Tracer {
     func emulateFileCall(_ call: SystemCall, _ thread: TracedThread) -> Outcome? {
-        func path(_ index: Int) -> Path { thread.resolve(thread[index]) }
-        func path(in index: Int) -> Path { thread.resolve(thread[index + 1], in: thread[index]) }
         switch call {
-        case .open: return openFile(thread, flagsIndex: 1) { path(0) }
-        case .openat: return openFile(thread, flagsIndex: 2) { path(in: 0) }
-        case .creat: return openFile(thread, flagsIndex: nil) { path(0) }
-        case .mkdir, .mknod: return create(path(0), thread)
-        case .mkdirat, .mknodat: return create(path(in: 0), thread)
-        case .link, .symlink: return create(path(1), thread)
-        case .linkat: return create(path(in: 2), thread)
-        case .symlinkat: return create(path(in: 1), thread)
-        case .unlink, .rmdir: return remove(path(0), thread)
-        case .unlinkat: return remove(path(in: 0), thread)
-        case .rename: return rename(path(0), to: path(1), thread)
-        case .renameat, .renameat2: return rename(path(in: 0), to: path(in: 2), thread)
-        case .truncate: return resize(Descriptor(opening: path(0), OpenFlag.path), to: thread[1], thread)
-        case .ftruncate: return resize(thread.descriptor(thread[0]), to: thread[1], thread)
+        case .open, .openat, .creat: return openFile(thread)
+        case .mkdir, .mknod, .mkdirat, .mknodat: return create(thread.path, thread)
+        case .link, .symlink, .linkat, .symlinkat: return create(thread.newPath, thread)
+        case .unlink, .rmdir, .unlinkat: return remove(thread.path, thread)
+        case .rename, .renameat, .renameat2: return rename(thread.path, to: thread.newPath, thread)
+        case .truncate: return resize(Descriptor(opening: thread.path, OpenFlag.path), to: thread[.count], thread)
+        case .ftruncate: return resize(thread.file, to: thread[.count], thread)
         case .fallocate: return allocate(thread)
         case .fadvise64:
             let dontNeed = 4
-            if thread[3].int32 == dontNeed, let status = thread.descriptor(thread[0])?.status,
-                let range = Range(offset: thread[1], count: thread[2])
+            if thread[.operation].int32 == dontNeed, let status = thread.file?.status,
+                let range = Range(offset: thread[.offset], count: thread[.count])
             {
                 disk?.evict(range, of: status)
             }
@@ -33,12 +24,13 @@ extension Tracer {
         }
     }
 
-    private func openFile(_ thread: TracedThread, flagsIndex: Int?, _ path: () -> Path) -> Outcome {
-        let flags = flagsIndex.map { thread[$0] } ?? OpenFlag.writeOnly | OpenFlag.create | OpenFlag.truncate
+    private func openFile(_ thread: TracedThread) -> Outcome {
+        let flags = thread.openFlags
         disk?.log.noticeCloses()
-        if !settings.privateFolders.isEmpty { reportUse(of: path(), flags: flags) }
+        if !settings.privateFolders.isEmpty { reportUse(of: thread.path, flags: flags) }
+        if conditions.reportsInputs { reportInput(thread.path) }
         guard hasNamedPipes || flags.has(OpenFlag.create | OpenFlag.truncate | OpenFlag.append) else { return .pass }
-        let path = path()
+        let path = thread.path
         if disk == nil, path == "\(HostSettings.assertionsFile)" { return .result(openAssertions(thread)) }
         guard let status = FileStatus(path: path) else {
             guard flags.has(OpenFlag.create) else { return .pass }
@@ -47,11 +39,8 @@ extension Tracer {
             if number >= 0, let file = thread.descriptor(number) { didCreate(file.path.target) }
             return .result(number)
         }
-        if status.kind == .pipe, let flagsIndex, !flags.has(OpenFlag.nonblocking | OpenFlag.path) {
-            // A reader need not wait for a writer, because its first read does.
-            let number = execute(thread, nil, thread.arguments.prefix(flagsIndex) + [flags | OpenFlag.nonblocking])
-            if number >= 0 { thread.descriptor(number)?.flags &= ~OpenFlag.nonblocking }
-            return number == Errno.noReader ? .wait(.anything(since: progress)) : .result(number)
+        if status.kind == .pipe, thread.has(.flags), !flags.has(OpenFlag.nonblocking | OpenFlag.path) {
+            return openPipe(path, thread)
         }
         return flags.has(OpenFlag.truncate) ? resize(Descriptor(opening: path, OpenFlag.path), to: 0, thread) : .pass
     }
@@ -96,7 +85,8 @@ extension Tracer {
     }
 
     private func rename(_ source: Path, to target: Path, _ thread: TracedThread) -> Outcome {
-        let exchanges = thread.call.number == .renameat2 && thread[4].has(2)
+        let (exchange, here) = (2, OpenFlag.workingDirectory)
+        let exchanges = thread[.flags].has(exchange)
         let (from, to) = (disk?.entry(source), disk?.entry(target))
         let replaced = Descriptor(opening: target, OpenFlag.path | OpenFlag.noFollow)
         let isSameFile = replaced?.status?.id == FileStatus(path: source, followsLinks: false)?.id
@@ -104,8 +94,7 @@ extension Tracer {
         if result == Errno.otherDevice, !settings.privateFolders.isEmpty,
             withoutTimer({ Overlays.makeMovable(source, to: target) })
         {
-            let (here, flags) = (OpenFlag.workingDirectory, thread.call.number == .renameat2 ? thread[4] : 0)
-            result = system(.renameat2, here, source, here, target, flags)
+            result = system(.renameat2, here, source, here, target, thread[.flags])
         }
         guard result == 0, !isSameFile else { return .result(result) }
         for path in [source, target] { didChangeDirectory(of: path) }
@@ -124,21 +113,22 @@ extension Tracer {
     }
 
     private func allocate(_ thread: TracedThread) -> Outcome {
-        guard let disk, let file = thread.descriptor(thread[0]), let status = file.status, disk.holds(status),
-            (0..<1 << 50).contains(thread[2]), (1..<1 << 50).contains(thread[3])
+        let (offset, count) = (thread[.offset], thread[.count])
+        guard let disk, let file = thread.file, let status = file.status, disk.holds(status),
+            (0..<1 << 50).contains(offset), (1..<1 << 50).contains(count)
         else { return .pass }
-        let (mode, end, keepSize) = (thread[1].int32, thread[2] + thread[3], 1)
+        let (mode, end, keepSize) = (thread[.flags].int32, offset + count, 1)
         let onlyReserves = mode == 0 || mode == keepSize
         if onlyReserves, disk.hits(.full) { return .result(Errno.noSpace) }
         guard onlyReserves else {
-            _ = disk.log.free(file, status, thread[2]..<end) { execute(thread) }
+            _ = disk.log.free(file, status, offset..<end) { execute(thread) }
             return .pass
         }
         let grows = mode == 0 && end > status.size
         func reserve() -> Int {
             // The disk is memory, which reserving space would really use.
             guard settings.capacity > 0 else { return grows ? system(.ftruncate, file, end) : 0 }
-            return system(.fallocate, file, mode, thread[2], thread[3])
+            return system(.fallocate, file, mode, offset, count)
         }
         func attempt() -> Int { grows ? disk.log.free(file, status, status.size..<Int.max, reserve) : reserve() }
         if attempt() == 0 { return .result(0) }
@@ -149,16 +139,15 @@ extension Tracer {
     }
 
     /// Tells the disk of a call that is in ``CallFilter/observed``, and returns whether it is one.
-    func observe(_ call: SystemCall, _ thread: TracedThread) -> Bool {
+    func observeDiskCall(_ call: SystemCall, _ thread: TracedThread) -> Bool {
         switch call {
-        case .chmod: willSetPermissions(of: thread.resolve(thread[0]), to: thread[1])
-        case .fchmod: willSetPermissions(of: thread.resolve(0, in: thread[0]), to: thread[1])
-        case .fchmodat, .fchmodat2: willSetPermissions(of: thread.resolve(thread[1], in: thread[0]), to: thread[2])
+        case .chmod, .fchmodat, .fchmodat2: willSetPermissions(of: thread.path, to: thread[.mode])
+        case .fchmod: willSetPermissions(of: thread.resolve(0, in: thread[.descriptor]), to: thread[.mode])
         case .mprotect, .pkey_mprotect: willUnprotect(thread)
         case .sync_file_range:
             let writes = 2
-            guard thread[3].has(writes), let disk, let status = thread.descriptor(thread[0])?.status,
-                disk.holds(status), let range = Range(offset: thread[1], count: thread[2])
+            guard thread[.flags].has(writes), let disk, let status = thread.file?.status, disk.holds(status),
+                let range = Range(offset: thread[.offset], count: thread[.count])
             else { break }
             disk.log.startWriteBack(of: (status.id.inode, range))
         case _: return false
@@ -180,7 +169,7 @@ extension Tracer {
             let extents = syncedMappings(of: thread).map(\.extent)
             return extents.isEmpty ? .pass : wait(for: disk.beginSync(of: extents), result: 0)
         }
-        guard let status = thread.descriptor(thread[0])?.status, disk.holds(status) else { return .pass }
+        guard let status = thread.file?.status, disk.holds(status) else { return .pass }
         return wait(for: disk.beginSync(of: [(status.id.inode, .wholeFile)]), result: 0)
     }
 
@@ -191,10 +180,15 @@ extension Tracer {
 
     func completeSync(_ number: Int) {
         let succeeds = disk?.completeSync(number) ?? true
-        for thread in threads {
-            guard case .sync(number, let result)? = thread.wait else { continue }
+        for thread in queues[.sync(number)] {
+            guard case .sync(_, let result)? = thread.wait else { continue }
             if !conditions.stopsAfter.isEmpty, let access = watchedAccess(of: thread) { stop(after: access) }
             thread.finishCall(succeeds ? result : Errno.io)
         }
     }
+}
+
+extension TracedThread {
+    /// The flags of `open`, `openat` or `creat`.
+    var openFlags: Int { has(.flags) ? self[.flags] : OpenFlag.writeOnly | OpenFlag.create | OpenFlag.truncate }
 }

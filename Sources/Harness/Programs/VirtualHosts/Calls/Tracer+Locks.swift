@@ -1,132 +1,153 @@
+enum FutexOperation: Int {
+    case wait = 0
+    case wake = 1
+    case requeue = 3
+    case compareAndRequeue = 4
+    case lock = 6
+    case unlock = 7
+    case tryLock = 8
+    case waitWithBits = 9
+    case wakeWithBits = 10
+}
+
+extension TracedThread {
+    var futexOperation: FutexOperation? { FutexOperation(rawValue: self[.operation] & FutexFlag.operation) }
+}
+
 /// Futexes, file locks and the waits of System V.
 extension Tracer {
-    private enum FutexOperation: Int {
-        case wait = 0
-        case wake = 1
-        case requeue = 3
-        case compareAndRequeue = 4
-        case lock = 6
-        case unlock = 7
-        case tryLock = 8
-        case waitWithBits = 9
-        case wakeWithBits = 10
-    }
+    private static let allBits: Int = -1
 
     func futex(_ thread: TracedThread) -> Outcome {
-        let (isPrivate, usesDate) = (thread[1].has(128), thread[1].has(256))
-        guard let operation = FutexOperation(rawValue: thread[1] & 127) else {
-            reportLeak("uses the futex operation \(thread[1] & 127), which is refused", by: thread)
+        guard let operation = thread.futexOperation else {
+            let number = thread[.operation] & FutexFlag.operation
+            reportLeak("uses the futex operation \(number), which is refused", by: thread)
             return .result(Errno.notImplemented)
         }
-        let bits = operation == .waitWithBits || operation == .wakeWithBits ? thread[5].int32 : -1
+        let (address, isShared) = (thread[.word], !thread[.operation].has(FutexFlag.isPrivate))
+        let bits = operation == .waitWithBits || operation == .wakeWithBits ? thread[.operand].int32 : Self.allBits
         switch operation {
         case .wait, .waitWithBits:
             if thread.call.isRetry, let end = thread.call.deadline, clock.time(of: end) <= now {
                 return .result(Errno.timedOut)
             }
-            let word = thread.read(thread[0], 4)
+            let word = thread.read(address, 4)
             guard word.count == 4 else { return .result(Errno.fault) }
-            guard word.field(at: 0, size: 4).int32 == thread[2].int32 else { return .result(Errno.again) }
-            let timeout = thread.read(thread[3], 16).time()
-            guard timeout != nil || thread[3] == 0 else { return .result(Errno.invalid) }
-            let wait = Wait.futex(address: thread[0], bits: bits, isShared: !isPrivate)
-            let end =
-                operation == .wait
-                ? deadline(after: timeout) : timeout.map { clock.deadline(at: $0, of: usesDate ? 0 : 1) }
+            guard word.field(at: 0, size: 4).int32 == thread[.value].int32 else { return .result(Errno.again) }
+            let timeout = thread.timeout
+            guard timeout != nil || thread[.timeout] == 0 else { return .result(Errno.invalid) }
+            let id = thread[.operation].has(FutexFlag.usesDate) ? ClockID.date : ClockID.monotonic
+            let end = operation == .wait ? deadline(after: timeout) : timeout.map { clock.deadline(at: $0, of: id) }
+            let wait = Wait.futex(address: address, bits: bits, isShared: isShared)
             return block(thread, wait, until: end, timeoutResult: Errno.timedOut)
         case .wake, .wakeWithBits:
-            return .result(wake(thread[2].int32, at: thread[0], bits: bits, isShared: !isPrivate, by: thread))
+            return .result(wake(thread[.value].int32, at: address, bits: bits, isShared: isShared, by: thread))
         case .requeue, .compareAndRequeue:
-            guard operation == .requeue || thread.readWord(thread[0], size: 4).int32 == thread[5].int32 else {
+            guard operation == .requeue || thread.readWord(address, size: 4).int32 == thread[.operand].int32 else {
                 return .result(Errno.again)
             }
             // A thread may always wake for no reason, so those that would move to another futex wake instead.
-            return .result(wake(.max, at: thread[0], bits: bits, isShared: !isPrivate, by: thread))
+            return .result(wake(.max, at: address, bits: bits, isShared: isShared, by: thread))
         case .lock, .unlock, .tryLock: return changeOwner(thread, operation)
         }
     }
 
     /// A futex with priority inheritance, such as Swift's `Mutex`; its word holds the id of the thread that owns it.
     private func changeOwner(_ thread: TracedThread, _ operation: FutexOperation) -> Outcome {
-        let word = thread.read(thread[0], 4)
+        let word = thread.read(thread[.word], 4)
         guard word.count == 4 else { return .result(Errno.fault) }
-        let (ownerMask, ownerHasDied, deadlock) = (0x3fff_ffff, 0x4000_0000, -35)
         let value = word.field(at: 0, size: 4)
-        let owner = value & ownerMask
+        let owner = value & FutexFlag.owner
+        let isShared = !thread[.operation].has(FutexFlag.isPrivate)
+        let cause = WaitQueues.Cause(futex: thread[.word], isShared: isShared, in: thread.process)
+        func store(_ value: Int) -> Int { thread.write([UInt8](value, size: 4), at: thread[.word]) }
         if operation == .unlock {
-            return .result(owner == thread.id ? thread.write([UInt8](0, size: 4), at: thread[0]) : Errno.permission)
+            guard owner == thread.id else { return .result(Errno.permission) }
+            queues.wakeAll(cause)
+            return .result(store(0))
         }
-        guard owner != 0 else {
-            return .result(thread.write([UInt8](thread.id | value & ownerHasDied, size: 4), at: thread[0]))
-        }
-        guard owner != thread.id else { return .result(deadlock) }
+        guard owner != 0 else { return .result(store(thread.id | value & ~FutexFlag.owner)) }
+        guard owner != thread.id else { return .result(Errno.deadlock) }
         guard operation == .lock else { return .result(Errno.again) }
-        // The word never shows waiters, so its owner releases it without a call.
-        let end = thread.read(thread[3], 16).time().map { clock.deadline(at: $0, of: 0) }
-        return block(thread, .anything(since: progress), until: end, timeoutResult: Errno.timedOut)
+        // This makes the owner release it with a call.
+        _ = store(value | FutexFlag.hasWaiters)
+        let end = thread.timeout.map { clock.deadline(at: $0, of: ClockID.date) }
+        let wait = Wait.futex(address: thread[.word], bits: 0, isShared: isShared)
+        return block(thread, wait, until: end, timeoutResult: Errno.timedOut)
     }
 
+    /// As in Linux, a private wake reaches only private waits, and a shared one only shared ones.
     private func wake(_ count: Int, at address: Int, bits: Int, isShared: Bool, by waker: TracedThread) -> Int {
-        var waiters: [TracedThread] = []
+        let (limit, process) = (max(count, 1), waker.process)
+        let cause = WaitQueues.Cause(futex: address, isShared: isShared, in: process)
         var woken = 0
-        for thread in threads {
-            guard case .futex(let other, let otherBits, let isOtherShared)? = thread.wait, otherBits.has(bits) else {
-                continue
-            }
-            if thread.process === waker.process {
-                if other == address { waiters.append(thread) }
-            } else if isShared, isOtherShared, other & 0xfff == address & 0xfff {
-                // Another process may map the word at any address with the same offset in its page.
+        guard isShared || bits != Self.allBits else {
+            while woken < limit, case let count = queues[cause].count, count > 0 {
+                let thread = queues[cause][scheduling.number(below: count)]
                 thread.finishCall(0)
                 woken += 1
             }
+            return woken
         }
-        for _ in 0..<min(max(count, 1), waiters.count) {
+        var waiters: [TracedThread] = []
+        for thread in queues[cause] {
+            guard case .futex(let other, let otherBits, _)? = thread.wait, otherBits.has(bits) else { continue }
+            if thread.process !== process {
+                thread.finishCall(0)
+                woken += 1
+            } else if other == address {
+                waiters.append(thread)
+            }
+        }
+        for _ in 0..<min(limit, waiters.count) {
             waiters.remove(at: scheduling.number(below: waiters.count)).finishCall(0)
             woken += 1
         }
-        return min(woken, max(count, 1))
+        return min(woken, limit)
     }
 
-    /// Wakes the threads whose futex the kernel has changed at the end of another thread.
+    /// Wakes the threads whose futex the kernel has changed at the end of another thread, which is always a shared one.
     func wakeChangedFutexes() {
-        for thread in threads {
-            guard case .futex(let address, _, _)? = thread.wait else { continue }
-            if thread.readWord(address, size: 4).int32 != thread[2].int32 { thread.finishCall(0) }
+        for thread in queues.sharedFutexWaiters {
+            if thread.futexOperation == .lock {
+                thread.wait = nil
+            } else if thread.readWord(thread[.word], size: 4).int32 != thread[.value].int32 {
+                thread.finishCall(0)
+            }
         }
     }
 
     /// `flock`, and the commands of `fcntl` that wait for a lock; each follows the command that does not wait.
     func lock(_ thread: TracedThread) -> Outcome {
-        let (isFlock, nonblocking) = (thread.call.number == .flock, 4)
-        guard !isFlock || !thread[1].has(nonblocking) else { return .pass }
-        let result = execute(thread, nil, [thread[0], isFlock ? thread[1] | nonblocking : thread[1] - 1])
-        return result == Errno.again || result == Errno.access ? .wait(.anything(since: progress)) : .result(result)
+        let (isFlock, operation, nonblocking) = (thread.call.number == .flock, thread[.operation], 4)
+        guard !isFlock || !operation.has(nonblocking) else { return .pass }
+        let result = execute(thread, with: [.operation: isFlock ? operation | nonblocking : operation - 1])
+        guard result == Errno.again || result == Errno.access else { return .result(result) }
+        guard isFlock, let file = thread.file?.status?.id else { return .wait(.anything) }
+        return .wait(.fileLock(file, operation: operation.int32))
     }
 
     private static let withoutWaiting: Int = 0x800
 
     /// `semop` and `semtimedop`.
     func changeSemaphores(_ thread: TracedThread) -> Outcome {
+        let (entrySize, flagsField, entryLimit) = (6, 4, 500)
         thread.call.restarts = false
-        let operations = thread.read(thread[1], 6 * min(thread[2], 500))
-        let result = execute(
-            thread, .semtimedop, [thread[0], thread[1], thread[2], scratch([UInt8](time: 0), for: thread)])
-        let waits = stride(from: 4, to: operations.count, by: 6).contains {
+        let operations = thread.read(thread[.entries], entrySize * min(thread[.count], entryLimit))
+        let noTime = scratch([UInt8](time: 0), for: thread)
+        let result = execute(thread, .semtimedop, [thread[.identifier], thread[.entries], thread[.count], noTime])
+        let waits = stride(from: flagsField, to: operations.count, by: entrySize).contains {
             !operations.field(at: $0, size: 2).has(Self.withoutWaiting)
         }
         guard result == Errno.again, waits else { return .result(result) }
-        let timeout = thread.call.number == .semop ? nil : thread.read(thread[3], 16).time()
-        return block(thread, .anything(since: progress), until: deadline(after: timeout), timeoutResult: Errno.again)
+        return block(thread, .anything, until: deadline(after: thread.timeout), timeoutResult: Errno.again)
     }
 
-    /// `msgsnd` and `msgrcv`, with the index of their flags.
-    func exchangeMessage(_ thread: TracedThread, flags: Int) -> Outcome {
-        guard !thread[flags].has(Self.withoutWaiting) else { return .pass }
+    /// `msgsnd` and `msgrcv`.
+    func exchangeMessage(_ thread: TracedThread) -> Outcome {
+        guard !thread[.flags].has(Self.withoutWaiting) else { return .pass }
         thread.call.restarts = false
-        var arguments = thread.arguments
-        arguments[flags] |= Self.withoutWaiting
-        let result = execute(thread, nil, arguments)
-        return result == Errno.again || result == Errno.noMessage ? .wait(.anything(since: progress)) : .result(result)
+        let result = execute(thread, with: [.flags: thread[.flags] | Self.withoutWaiting])
+        return result == Errno.again || result == Errno.noMessage ? .wait(.anything) : .result(result)
     }
 }

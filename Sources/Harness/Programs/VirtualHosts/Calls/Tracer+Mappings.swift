@@ -10,22 +10,21 @@ struct FileMapping {
 /// The shared mappings of files, through which programs write without a call.
 extension Tracer {
     func map(_ thread: TracedThread) -> Outcome {
-        guard let disk, let file = thread.descriptor(thread[4]), let status = file.status, disk.holds(status),
+        guard let disk, let file = thread.file, let status = file.status, disk.holds(status),
             file.flags.has(OpenFlag.readWrite)
         else { return .pass }
-        let writable = 2
-        if thread[2].has(writable) {
+        if thread[.protection].has(MemoryFlag.writable) {
             disk.log.willMap(file, status)
         } else if case let address = execute(thread), address > 0 {
             // Many databases only read through a mapping, and must not pay for a comparison at each sync.
-            protectedMappings[address] = max(protectedMappings[address] ?? 0, thread[1])
+            protectedMappings[address] = max(protectedMappings[address] ?? 0, thread[.count])
         }
         return .pass
     }
 
     /// Handles an `mprotect` that allows writing.
     func willUnprotect(_ thread: TracedThread) {
-        guard let addresses = Range(offset: thread[0], count: thread[1]),
+        guard let addresses = Range(offset: thread[.memory], count: thread[.count]),
             protectedMappings.contains(where: { addresses.overlaps($0..<$0 + $1) })
         else { return }
         for file in mappings(at: addresses, of: thread).compactMap(\.file) {
@@ -36,15 +35,15 @@ extension Tracer {
     /// What a pending `msync` waits for.
     func syncedMappings(of thread: TracedThread) -> [FileMapping] {
         let synchronous = 4
-        guard thread[2].has(synchronous), thread[0].isMultiple(of: Page.size), thread[1] > 0,
-            let addresses = Range(offset: thread[0], count: thread[1])
+        guard thread[.flags].has(synchronous), thread[.memory].isMultiple(of: Page.size), thread[.count] > 0,
+            let addresses = Range(offset: thread[.memory], count: thread[.count])
         else { return [] }
         return mappings(at: addresses, of: thread)
     }
 
     private func mappings(at addresses: Range<Int>, of thread: TracedThread) -> [FileMapping] {
         guard let list = Descriptor(opening: "/proc/\(thread.id)/maps") else { return [] }
-        let (space, folder) = (UInt8(ascii: " "), (HostSettings.diskFolder + "/").utf8)
+        let space = UInt8(ascii: " ")
         var mappings: [FileMapping] = []
         var position = 0
         // Each read returns about a page of whole lines: "START-END rw-s OFFSET DEVICE INODE PATH".
@@ -56,7 +55,7 @@ extension Tracer {
                 guard bounds.count == 2, bounds[0] < addresses.upperBound else { return mappings }
                 guard addresses.lowerBound < bounds[1] else { continue }
                 let fields = line.split(separator: space, maxSplits: 5).map { Array($0.drop { $0 == space }) }
-                guard fields.count == 6, fields[1].last == UInt8(ascii: "s"), fields[5].starts(with: folder),
+                guard fields.count == 6, fields[1].last == UInt8(ascii: "s"), mounts.isOnDisk(Path(fields[5])),
                     let offset = Int(fields[2].text, radix: 16), let inode = Int(fields[4].text)
                 else { continue }
                 let part = addresses.clamped(to: bounds[0]..<bounds[1])

@@ -1,87 +1,74 @@
-/// The device numbers, inode numbers and times of files as programs see them.
-struct FileIdentities {
-    private var numbers: [FileID: Int] = [:]
-    /// How many numbers each device has used.
-    private var counts: [Int: Int] = [:]
-    private var devices: [Int: Int] = [:]
-    /// The dates of the changes that programs have made.
-    private var dates: [FileID: Int] = [:]
-    /// The files whose times programs have set.
-    private var explicit: Set<FileID> = []
-    private let kernelDevices: [Int] = ["/proc", "/sys", "/sys/fs/cgroup"].compactMap {
-        FileStatus(path: $0)?.id.device
-    }
-    /// The real date at the start, from the clock that stamps files.
-    private let realStart: Int = {
-        let (time, coarseClock) = (Buffer(count: 16), 5)
-        system(.clock_gettime, coarseClock, time)
-        return time[0] * Time.second + time[1]
-    }()
-
-    func isKernelFile(_ status: FileStatus) -> Bool { kernelDevices.contains(status.id.device) }
-
-    /// Returns the identity that programs see, whose numbers are in the order of first use.
-    mutating func visible(_ id: FileID) -> FileID {
-        if numbers[id] == nil { renumber(id) }
-        if devices[id.device] == nil { devices[id.device] = devices.count + 1 }
-        return FileID(device: devices[id.device] ?? 0, inode: numbers[id] ?? 0)
-    }
-
-    private mutating func renumber(_ id: FileID) {
-        counts[id.device, default: 0] += 1
-        numbers[id] = counts[id.device]
-    }
-
-    /// Notes a new file, which may have the real number of a deleted one.
-    mutating func renew(_ id: FileID, at date: Int) {
-        renumber(id)
-        touch(id, at: date)
-    }
-
-    mutating func touch(_ id: FileID, at date: Int) { dates[id] = date }
-
-    mutating func useRealTime(of id: FileID) {
-        dates[id] = nil
-        explicit.insert(id)
-    }
-
-    /// Returns the time of a file's last change, which is the real one only for a regular file from before the run.
-    func date(of id: FileID, mode: Int, real: Int) -> Int {
-        let isOld = mode >> 12 == FileKind.regular.rawValue && real < realStart && !kernelDevices.contains(id.device)
-        return dates[id] ?? (isOld || explicit.contains(id) ? real : HostConditions().epoch)
-    }
-}
-
 /// The calls that tell about files.
 extension Tracer {
+    /// The positions of the fields of a `stat` and of a `statx`, with the access time first among the times.
+    private struct StatusLayout {
+        let size: Int, inode: Int, mode: Int, modificationTime: Int
+        let times: [Int]
+
+        static let plain: StatusLayout = StatusLayout(
+            size: 144, inode: 8, mode: 24, modificationTime: 88, times: [72, 88, 104])
+        static let extended: StatusLayout = StatusLayout(
+            size: 256, inode: 32, mode: 28, modificationTime: 112, times: [64, 80, 96, 112])
+    }
+
+    /// The values in a time of `utimensat` that leave it, and that set it to the present.
+    private static let unchangedTime: Int = (1 << 30) - 2, presentTime: Int = (1 << 30) - 1
+
     func emulateMetadataCall(_ call: SystemCall, _ thread: TracedThread) -> Outcome? {
+        let (place, usageSize) = (thread[.buffer], 120)
+        // A script may depend on a file of its own that it only looks for.
+        if conditions.reportsInputs, thread.has(.path) { reportInput(thread.path, below: HostSettings.filesFolder) }
         switch call {
-        case .stat, .fstat, .lstat: return writeStatus(at: thread[1], isOfDescriptor: call == .fstat, thread)
-        case .newfstatat:
-            let emptyPath = 0x1000
-            let isOfDescriptor = thread[3].int32 == emptyPath && thread.read(thread[1], 1) == [0]
-            return writeStatus(at: thread[2], isOfDescriptor: isOfDescriptor, thread)
-        case .statx: return rewriteResult(at: thread[4], count: 256, thread) { hideExtendedStatus(&$0) }
-        case .statfs, .fstatfs: return rewriteResult(at: thread[1], count: 120, thread) { hideUsage(&$0) }
+        case .stat, .fstat, .lstat, .newfstatat: return writeStatus(thread)
+        case .statx:
+            return rewriteResult(at: place, count: StatusLayout.extended.size, thread) { hideExtendedStatus(&$0) }
+        case .statfs, .fstatfs: return rewriteResult(at: place, count: usageSize, thread) { hideUsage(&$0) }
         case .getdents, .getdents64: return listDirectory(thread)
-        case .utime, .utimes: return setTimes(of: thread.resolve(thread[0]), isExplicit: thread[1] != 0)
-        case .futimesat, .utimensat:
-            let (unchanged, present) = ((1 << 30) - 2, (1 << 30) - 1)
-            let fraction = thread[2] == 0 ? present : thread.readWord(thread[2] + 24)
-            guard fraction != unchanged else { return .pass }
-            return setTimes(of: thread.resolve(thread[1], in: thread[0]), isExplicit: fraction != present)
+        case .readlink, .readlinkat: return readLink(thread)
+        case .utime, .utimes, .futimesat, .utimensat: return setTimes(thread)
         case _: return nil
         }
     }
 
-    /// The tracer's copy of a descriptor saves a second stop; a path may mean another file in the program.
-    private func writeStatus(at address: Int, isOfDescriptor: Bool, _ thread: TracedThread) -> Outcome {
-        let fields = Buffer(count: 144)
-        guard isOfDescriptor, address != 0, let file = thread.descriptor(thread[0]), system(.fstat, file, fields) == 0
-        else { return rewriteResult(at: address, count: fields.count, thread) { hideStatus(&$0) } }
+    private func writeStatus(_ thread: TracedThread) -> Outcome {
+        let fields = Buffer(count: StatusLayout.plain.size)
+        guard thread[.buffer] != 0, let result = getStatus(for: thread, into: fields) else {
+            return rewriteResult(at: thread[.buffer], count: fields.count, thread) { hideStatus(&$0) }
+        }
+        guard result == 0 else { return .result(result) }
         var status = fields.prefix(fields.count)
         hideStatus(&status)
-        return .result(thread.write(status, at: address))
+        return .result(thread.write(status, at: thread[.buffer]))
+    }
+
+    /// Saves a second stop; returns `nil` if the tracer might find another file than the program, or have other rights.
+    private func getStatus(for thread: TracedThread, into fields: Buffer) -> Int? {
+        let (path, flags) = (thread.readPath(thread[.path]), thread[.flags].int32)
+        if thread.has(.descriptor) || path.bytes.isEmpty && flags == PathFlag.emptyPath {
+            return thread.descriptor(thread[thread.has(.descriptor) ? .descriptor : .directory]).map {
+                system(.fstat, $0, fields)
+            }
+        }
+        guard flags & ~PathFlag.noFollow == 0, mounts.isReadOnly(path) else { return nil }
+        // A link may lead to /proc/self.
+        let (withoutLinks, argumentSize) = (4, 24)
+        let how = [OpenFlag.path | OpenFlag.closeOnExec, 0, withoutLinks]
+        let result = system(.openat2, OpenFlag.workingDirectory, path, how, argumentSize)
+        return result == Errno.noEntry ? result : Descriptor(result).map { system(.fstat, $0, fields) }
+    }
+
+    /// Gives the sockets and pipes in `/proc/self/fd` the numbers that `stat` shows.
+    private func readLink(_ thread: TracedThread) -> Outcome {
+        guard Int(thread.readPath(thread[.path]).parts.name.bytes.text) != nil else { return .pass }
+        let length = execute(thread)
+        let parts = thread.read(thread[.buffer], length).text.split(separator: ":[")
+        guard parts.count == 2, ["socket", "pipe"].contains(parts[0]), let inode = Int(parts[1].dropLast()) else {
+            return .result(length)
+        }
+        let id = FileID(device: parts[0] == "pipe" ? identities.pipeDevice : identities.socketDevice, inode: inode)
+        let text = Array("\(parts[0]):[\(identities.visible(id).inode)]".utf8.prefix(thread[.count].int32))
+        thread.write(text + [UInt8](zeros: max(length - text.count, 0)), at: thread[.buffer])
+        return .result(text.count)
     }
 
     private func rewriteResult(
@@ -95,22 +82,29 @@ extension Tracer {
     }
 
     private func hideStatus(_ fields: inout [UInt8]) {
-        let id = FileID(device: fields.field(at: 0), inode: fields.field(at: 8))
-        let date = identities.date(of: id, mode: fields.field(at: 24, size: 4), real: fields.time(at: 88) ?? 0)
-        let visible = identities.visible(id)
-        fields.replaceSubrange(0..<16, with: [UInt8](words: [visible.device, visible.inode]))
-        for offset in [72, 88, 104] { fields.replaceSubrange(offset..<offset + 16, with: [UInt8](time: date)) }
+        fields.setField(at: 0, to: hideIdentity(in: &fields, .plain, device: fields.field(at: 0)))
     }
 
     private func hideExtendedStatus(_ fields: inout [UInt8]) {
-        let (major, minor) = (fields.field(at: 136, size: 4), fields.field(at: 140, size: 4))
-        let id = FileID(device: minor & 0xff | major << 8 | (minor & ~0xff) << 12, inode: fields.field(at: 32))
-        let date = identities.date(of: id, mode: fields.field(at: 28, size: 2), real: fields.time(at: 112) ?? 0)
-        let visible = identities.visible(id)
-        fields.setField(at: 32, to: visible.inode)
-        // The major and the minor number, and the number of the mount.
-        fields.replaceSubrange(136..<152, with: [UInt8](words: [visible.device << 32, visible.device]))
-        for offset in [64, 80, 96, 112] { fields.replaceSubrange(offset..<offset + 16, with: [UInt8](time: date)) }
+        let (majorField, minorField, mountField) = (136, 140, 144)
+        let (major, minor) = (fields.field(at: majorField, size: 4), fields.field(at: minorField, size: 4))
+        let device = hideIdentity(in: &fields, .extended, device: minor & 0xff | major << 8 | (minor & ~0xff) << 12)
+        fields.setField(at: majorField, to: device << 32)
+        fields.setField(at: mountField, to: device)
+    }
+
+    /// Replaces the inode and the times, and returns the device that programs see.
+    private func hideIdentity(in fields: inout [UInt8], _ layout: StatusLayout, device: Int) -> Int {
+        let id = FileID(device: device, inode: fields.field(at: layout.inode))
+        let isRegular = fields.field(at: layout.mode, size: 2) >> 12 == FileKind.regular.rawValue
+        let real = Array(fields[layout.modificationTime..<layout.modificationTime + Time.byteCount])
+        let (date, visible) = (identities.date(of: id, isRegular: isRegular, real: real), identities.visible(id))
+        fields.setField(at: layout.inode, to: visible.inode)
+        for offset in layout.times {
+            let time = offset == layout.times[0] ? identities.accessDates[id] ?? date : date
+            fields.replaceSubrange(offset..<offset + Time.byteCount, with: time)
+        }
+        return visible.device
     }
 
     /// Makes every file system 64 GiB large and half full, except a disk with a capacity or without space.
@@ -126,22 +120,35 @@ extension Tracer {
     }
 
     private func listDirectory(_ thread: TracedThread) -> Outcome {
-        guard let device = thread.descriptor(thread[0])?.status?.id.device else { return .pass }
+        guard let device = thread.file?.status?.id.device else { return .pass }
         let result = execute(thread)
-        var entries = thread.read(thread[1], result)
+        var entries = thread.read(thread[.buffer], result)
         var offset = 0
         while offset < entries.count {
             entries.setField(
                 at: offset, to: identities.visible(FileID(device: device, inode: entries.field(at: offset))).inode)
             offset += max(entries.field(at: offset + 16, size: 2), 1)
         }
-        thread.write(entries, at: thread[1])
+        thread.write(entries, at: thread[.buffer])
         return .result(result)
     }
 
-    private func setTimes(of path: Path, isExplicit: Bool) -> Outcome {
-        guard let id = FileStatus(path: path)?.id else { return .pass }
-        if isExplicit { identities.useRealTime(of: id) } else { identities.touch(id, at: clock.date) }
-        return .pass
+    private func setTimes(_ thread: TracedThread) -> Outcome {
+        let followsLinks = !thread[.flags].has(PathFlag.noFollow)
+        let times = thread.call.number == .utimensat ? thread.read(thread[.times], 2 * Time.byteCount) : []
+        let (access, modification) =
+            thread[.times] == 0 ? (Self.presentTime, Self.presentTime) : (times.field(at: 8), times.field(at: 24))
+        let (result, fields) = (execute(thread), Buffer(count: StatusLayout.plain.size))
+        guard result == 0, system(followsLinks ? .stat : .lstat, thread.path, fields) == 0 else {
+            return .result(result)
+        }
+        func date(_ request: Int, at field: Int) -> [UInt8] {
+            request == Self.presentTime
+                ? [UInt8](time: clock.date) : Array(fields.prefix(field + Time.byteCount).suffix(Time.byteCount))
+        }
+        let (id, layout) = (FileID(device: fields[0], inode: fields[1]), StatusLayout.plain)
+        if access != Self.unchangedTime { identities.accessDates[id] = date(access, at: layout.times[0]) }
+        if modification != Self.unchangedTime { identities.dates[id] = date(modification, at: layout.modificationTime) }
+        return .result(0)
     }
 }

@@ -1,41 +1,44 @@
 /// `poll`, `select` and `epoll`, which the tracer answers from its copies of the descriptors.
 extension Tracer {
-    private static func timeout(milliseconds: Int) -> Int? {
-        milliseconds.int32 < 0 ? nil : milliseconds.int32 * Time.millisecond
-    }
+    /// The size of a `pollfd`, and the positions of its two sets of events.
+    private static let entrySize: Int = 8, wantedField: Int = 4, readyField: Int = 6
+    /// The most descriptors that a process of Linux can have by default.
+    private static let descriptorLimit: Int = 1 << 20
 
     func waitForEvents(_ thread: TracedThread) -> Outcome {
-        let call = thread.call.number
-        guard let descriptor = thread.call.descriptor ?? thread.descriptor(thread[0]), thread[2].int32 > 0 else {
-            return .pass
+        guard let descriptor = thread.file, thread[.count].int32 > 0 else { return .pass }
+        let limit = min(thread[.count].int32, Self.descriptorLimit)
+        if readyEvents.count < limit * EventSet.eventSize { readyEvents = Buffer(count: limit * EventSet.eventSize) }
+        let count = system(.epoll_wait, descriptor, readyEvents, limit, 0)
+        guard count == 0 else {
+            return .result(thread.write(readyEvents.prefix(EventSet.eventSize * count), at: thread[.entries]) + count)
         }
-        let count = system(.epoll_wait, descriptor, readyEvents, min(thread[2].int32, readyEvents.count / 12), 0)
-        guard count == 0 else { return .result(thread.write(readyEvents.prefix(12 * count), at: thread[1]) + count) }
-        (thread.call.signalMask, thread.call.restarts) = (call == .epoll_wait ? 0 : thread[4], false)
-        let timeout = call == .epoll_pwait2 ? thread.read(thread[3], 16).time() : Self.timeout(milliseconds: thread[3])
-        thread.call.descriptor = descriptor
+        (thread.call.signalMask, thread.call.restarts, thread.call.descriptor) = (thread[.mask], false, descriptor)
         let wait = Wait.descriptors([(descriptor, PollEvent.readable)])
-        return block(thread, wait, until: deadline(after: timeout), timeoutResult: 0)
+        return block(thread, wait, until: deadline(after: thread.timeout), timeoutResult: 0)
     }
 
     func poll(_ thread: TracedThread) -> Outcome {
-        var entries = thread.read(thread[0], 8 * min(thread[1].int32, 1 << 20))
-        let offsets = Array(stride(from: 0, to: entries.count, by: 8))
-        let interests = offsets.map { (entries.field(at: $0, size: 4).int32, entries.field(at: $0 + 4, size: 2)) }
+        var entries = thread.read(thread[.entries], Self.entrySize * min(thread[.count].int32, Self.descriptorLimit))
+        let offsets = Array(stride(from: 0, to: entries.count, by: Self.entrySize))
+        let interests = offsets.map {
+            (entries.field(at: $0, size: 4).int32, entries.field(at: $0 + Self.wantedField, size: 2))
+        }
         let (ready, wait) = readiness(of: interests, thread)
-        for (offset, events) in zip(offsets, ready) { entries.setField(at: offset + 6, size: 2, to: events) }
-        thread.write(entries, at: thread[0])
+        for (offset, events) in zip(offsets, ready) {
+            entries.setField(at: offset + Self.readyField, size: 2, to: events)
+        }
+        thread.write(entries, at: thread[.entries])
         let count = ready.count { $0 != 0 }
         guard count == 0 else { return .result(count) }
-        let isPlain = thread.call.number == .poll
-        (thread.call.signalMask, thread.call.restarts) = (isPlain ? 0 : thread[3], false)
-        let timeout = isPlain ? Self.timeout(milliseconds: thread[2]) : thread.read(thread[2], 16).time()
-        return block(thread, wait, until: deadline(after: timeout), timeoutResult: 0)
+        (thread.call.signalMask, thread.call.restarts) = (thread[.mask], false)
+        return block(thread, wait, until: deadline(after: thread.timeout), timeoutResult: 0)
     }
 
     func select(_ thread: TracedThread) -> Outcome {
-        let limit = min(max(thread[0].int32, 0), 1 << 20)
-        var sets = (1...3).map { thread.read(thread[$0], (limit + 63) / 64 * 8) }
+        let limit = min(max(thread[.count].int32, 0), Self.descriptorLimit)
+        let places = [thread[.readSet], thread[.writeSet], thread[.errorSet]]
+        var sets = places.map { thread.read($0, (limit + 63) / 64 * 8) }
         let kinds = [PollEvent.readable, PollEvent.writable, PollEvent.urgent]
         var members: [(set: Int, number: Int)] = []
         for (index, set) in sets.enumerated() {
@@ -51,15 +54,13 @@ extension Tracer {
             count -= 1
         }
         if count == 0 {
-            let isPlain = thread.call.number == .select
-            (thread.call.signalMask, thread.call.restarts) = (isPlain ? 0 : thread.readWord(thread[5]), false)
-            let timeout = thread.read(thread[4], 16).time(unit: isPlain ? Time.microsecond : 1)
+            (thread.call.signalMask, thread.call.restarts) = (thread.readWord(thread[.maskAndSize]), false)
             // A hang-up that `select` does not report would wake the thread again and again.
-            let wait = ready.contains { $0 != 0 } ? Wait.anything(since: progress) : wait
-            let outcome = block(thread, wait, until: deadline(after: timeout), timeoutResult: 0)
+            let wait = ready.contains { $0 != 0 } ? Wait.anything : wait
+            let outcome = block(thread, wait, until: deadline(after: thread.timeout), timeoutResult: 0)
             if case .wait = outcome { return outcome }
         }
-        for (index, set) in sets.enumerated() { thread.write(set, at: thread[index + 1]) }
+        for (set, place) in zip(sets, places) { thread.write(set, at: place) }
         writeRemainingTime(of: thread)
         return .result(count)
     }
@@ -86,7 +87,12 @@ extension Tracer {
             let option = events == PollEvent.readable ? SocketOption.receiveTimeout : SocketOption.sendTimeout
             return descriptor.option(option).time(unit: Time.microsecond).flatMap { $0 == 0 ? nil : $0 }
         }
+        if thread.call.number != .splice { thread.call.descriptor = descriptor }
+        // Only pipes and sockets have an inode each.
+        let status = events == PollEvent.readable ? descriptor.status : nil
+        let wait: Wait? = status.flatMap { [.pipe, .socket].contains($0.kind) ? .reading(descriptor, $0.id) : nil }
         return block(
-            thread, .descriptors([(descriptor, events)]), until: deadline(after: timeout()), timeoutResult: result)
+            thread, wait ?? .descriptors([(descriptor, events)]), until: deadline(after: timeout()),
+            timeoutResult: result)
     }
 }

@@ -1,20 +1,21 @@
 /// The calls that read from a descriptor.
 extension Tracer {
-    /// The most bytes that one attempt reads from a socket or from `/dev/urandom`; a socket holds no more.
-    private static let readLimit: Int = 1 << 18
+    /// The major number of `/dev/null` and its kin, and the numbers of `/dev/random` and `/dev/urandom`.
+    private static let memoryDevices: Int = 1
+    private static let randomDevices: [Int] = [0x108, 0x109]
 
     func read(_ thread: TracedThread) -> Outcome {
-        guard let descriptor = thread.descriptor(thread[0]), let status = descriptor.status else { return .pass }
-        let transfer = Transfer(thread)
+        guard let descriptor = thread.file, let status = descriptor.status else { return .pass }
+        let transfer = Transfer(thread, isReading: true)
         guard status.kind == .socket || !transfer.isMessage && transfer.count > 0 else { return .pass }
         switch status.kind {
         case .regular: return readFile(descriptor, status, transfer, thread)
         case .directory, .link: return .pass
         case .socket: return transfer.finish(readSocket(descriptor, status, transfer, thread), thread)
         case .pipe where status.id == streams.requestedInput: return readRequestedInput(thread, transfer)
-        case .device where [0x108, 0x109].contains(status.deviceNumber):
-            return .result(transfer.scatter(entropy.bytes(min(transfer.count, Self.readLimit)), to: thread))
-        case .device where status.deviceNumber >> 8 != 1:
+        case .device where Self.randomDevices.contains(status.deviceNumber):
+            return .result(transfer.scatter(entropy.bytes(min(transfer.count, Transfer.attemptLimit)), to: thread))
+        case .device where status.deviceNumber >> 8 != Self.memoryDevices:
             reportLeak("reads the device \(descriptor.path.target.bytes.text.filter { !$0.isNumber })", by: thread)
         case .pipe, .device, .other: break
         }
@@ -22,11 +23,18 @@ extension Tracer {
     }
 
     private func passWhenReadable(_ descriptor: Descriptor, _ transfer: Transfer, _ thread: TracedThread) -> Outcome {
-        let flags = descriptor.flags
-        guard !flags.has(OpenFlag.nonblocking | OpenFlag.writeOnly), descriptor.poll(PollEvent.readable) == 0 else {
+        guard !descriptor.flags.has(OpenFlag.nonblocking | OpenFlag.writeOnly) else { return .pass }
+        guard descriptor.poll(PollEvent.readable) != 0 else {
+            return waitUntilReady(descriptor, for: PollEvent.readable, flags: transfer.flags, thread)
+        }
+        guard thread.call.isRetry, thread.descriptor(thread[.descriptor])?.status?.id != descriptor.status?.id else {
             return .pass
         }
-        return waitUntilReady(descriptor, for: PollEvent.readable, flags: transfer.flags, thread)
+        // Another thread has closed the descriptor meanwhile, or replaced it.
+        let buffer = Buffer(count: min(transfer.count, Transfer.attemptLimit))
+        let result = system(.read, descriptor, buffer, buffer.count)
+        transfer.describe(to: thread)
+        return .result(result < 0 ? result : transfer.scatter(buffer.prefix(result), to: thread))
     }
 
     private func readFile(
@@ -39,7 +47,8 @@ extension Tracer {
             return .result(count)
         }
         if identities.isKernelFile(status) {
-            let path = descriptor.path.target.bytes.text
+            // The kernel drops the name of a file under /proc/net whenever that is looked up again.
+            let path = descriptor.name.bytes.text.replacing(" (deleted)", with: "")
             switch ProcFiles.content(of: path, tracer: self) {
             case .replaced(let text): return deliver { Array(text.utf8.dropFirst($0)) }
             case .varying: reportLeak("reads \(path.filter { !$0.isNumber })", by: thread)
@@ -73,10 +82,9 @@ extension Tracer {
         case let signals as SignalFile: bytes = takeSignal(from: signals, descriptor, thread)
         case _:
             if Transfer.isBatch(thread), descriptor.poll(PollEvent.readable) != 0 {
-                return .result(execute(thread, nil, [thread[0], thread[1], 1]))
+                return .result(execute(thread, with: [.count: 1]))
             }
-            let isStream = { descriptor.option(SocketOption.type).field(at: 0) == SocketKind.stream }
-            return transfer.flags.has(MessageFlag.waitAll) && isStream()
+            return transfer.flags.has(MessageFlag.waitAll) && descriptor.isStreamSocket
                 ? readStream(descriptor, nil, transfer, thread) : passWhenReadable(descriptor, transfer, thread)
         }
         return bytes.map { .result(transfer.scatter($0, to: thread)) }
@@ -86,10 +94,10 @@ extension Tracer {
     private func readStream(
         _ descriptor: Descriptor, _ socket: Socket?, _ transfer: Transfer, _ thread: TracedThread
     ) -> Outcome {
-        describeMessage(transfer, from: nil, isTruncated: false, thread)
+        transfer.describe(to: thread)
         let peek = transfer.flags & MessageFlag.peek
         while thread.call.progress < transfer.count {
-            let count = min(transfer.count - thread.call.progress, Self.readLimit)
+            let count = min(transfer.count - thread.call.progress, Transfer.attemptLimit)
             let (result, bytes) = descriptor.receive(count: count, flags: peek)
             if result == Errno.again {
                 return waitUntilReady(descriptor, for: PollEvent.readable, flags: transfer.flags, thread)
@@ -104,31 +112,5 @@ extension Tracer {
             guard result > 0, transfer.flags.has(MessageFlag.waitAll), peek == 0 else { break }
         }
         return .result(thread.call.progress)
-    }
-
-    private func readDatagram(
-        _ socket: Socket, _ descriptor: Descriptor, _ transfer: Transfer, _ thread: TracedThread
-    ) -> Outcome {
-        guard let first = socket.senders.first else {
-            if socket.isReadShut { return .result(0) }
-            return waitUntilReady(descriptor, for: PollEvent.readable, flags: transfer.flags, thread)
-        }
-        let peek = first == nil ? 0 : transfer.flags & MessageFlag.peek
-        let bytes = descriptor.receive(count: 1 << 16, flags: peek).bytes
-        if peek == 0 { socket.senders.removeFirst() }
-        guard let sender = first else { return .result(Errno.refused) }
-        describeMessage(transfer, from: sender, isTruncated: bytes.count > transfer.count, thread)
-        let count = transfer.scatter(bytes, to: thread)
-        return .result(transfer.flags.has(MessageFlag.truncated) ? bytes.count : count)
-    }
-
-    /// Writes what a call returns besides the bytes.
-    private func describeMessage(
-        _ transfer: Transfer, from sender: Endpoint?, isTruncated: Bool, _ thread: TracedThread
-    ) {
-        thread.write(address: sender, at: transfer.name, length: transfer.nameLength)
-        guard transfer.header != 0 else { return }
-        let flags = [UInt8](isTruncated ? MessageFlag.truncated : 0, size: 4)
-        thread.write([UInt8](zeros: 8) + flags, at: transfer.header + 40)
     }
 }

@@ -1,11 +1,12 @@
-/// The calls that set up sockets. Those of IPv4 are emulated, Unix sockets are real, and there is no IPv6.
+/// The calls that set up sockets. Those of IPv4 and IPv6 are emulated, and all others are real.
 extension Tracer {
     func emulateSocketCall(_ call: SystemCall, _ thread: TracedThread) -> Outcome? {
         switch call {
         case .socket: return openSocket(thread)
+        case .ioctl: return control(thread)
         case .bind, .listen, .connect, .accept, .accept4, .shutdown, .getsockname, .getpeername, .getsockopt,
             .setsockopt:
-            guard let descriptor = thread.descriptor(thread[0]), let status = descriptor.status else { return .pass }
+            guard let descriptor = thread.file, let status = descriptor.status else { return .pass }
             guard let socket = files[status] as? Socket else { return useUnixSocket(call, descriptor, thread) }
             // A socket that was closed just now must not count as open.
             if call == .bind || call == .connect { serviceFiles() }
@@ -15,24 +16,25 @@ extension Tracer {
     }
 
     private func openSocket(_ thread: TracedThread) -> Outcome {
-        guard thread[0].int32 != SocketKind.internet6 else { return .result(Errno.noFamily) }
-        guard thread[0].int32 == SocketKind.internet else { return .pass }
-        let (type, number) = (thread[1] & 15, thread[2].int32)
-        guard
-            type == SocketKind.stream && [0, 6].contains(number)
-                || type == SocketKind.datagram && [0, 17].contains(number)
+        let (family, type, number) = (
+            thread[.family].int32, thread[.kind] & SocketKind.type, thread[.protocolNumber].int32
+        )
+        guard family == SocketKind.internet || family == SocketKind.internet6 else { return .pass }
+        let isStream = type == SocketKind.stream
+        guard isStream || type == SocketKind.datagram, [0, isStream ? SocketKind.tcp : SocketKind.udp].contains(number)
         else { return .result(Errno.noProtocol) }
-        return .result(open(Socket(isStream: type == SocketKind.stream), in: thread, flags: thread[1]))
+        let socket = Socket(isStream: isStream, isIPv6: family == SocketKind.internet6)
+        return .result(open(socket, in: thread, flags: thread[.kind]))
     }
 
     private func useUnixSocket(_ call: SystemCall, _ descriptor: Descriptor, _ thread: TracedThread) -> Outcome {
         if call == .connect {
             let result = descriptor.withoutBlocking { execute(thread) }
-            if result == Errno.again, descriptor.isBlocking { return .wait(.anything(since: progress)) }
-            let peer = descriptor.option(SocketOption.peerCredentials)
+            if result == Errno.again, descriptor.isBlocking { return .wait(.anything) }
+            let (peer, familySize) = (descriptor.option(SocketOption.peerCredentials), 2)
             if result == 0, peer.field(at: 0, size: 4) == 0, peer.field(at: 4, size: 4).int32 != -1 {
-                reportLeak(
-                    "connects to \(thread.readPath(thread[1] + 2).bytes.text), outside the simulation", by: thread)
+                let path = thread.readPath(thread[.address] + familySize).bytes.text
+                reportLeak("connects to \(path), outside the simulation", by: thread)
             }
             return .result(result)
         }
@@ -46,46 +48,46 @@ extension Tracer {
     {
         switch call {
         case .bind:
-            guard let endpoint = Endpoint(socketAddress: thread.read(thread[1], 8)) else {
-                return .result(Errno.noFamily)
-            }
-            return .result(network.bind(socket, to: endpoint))
-        case .listen: return .result(network.listen(socket))
+            return .result(thread.endpoint(for: socket).map { network.bind(socket, to: $0, at: now) } ?? Errno.noFamily)
+        case .listen: return .result(network.listen(socket, backlog: thread[.backlog].int32, at: now))
         case .connect: return connect(socket, descriptor, thread)
         case .accept, .accept4:
             guard let backlog = socket.backlog else { return .result(Errno.invalid) }
             guard !backlog.isEmpty else { return waitUntilReady(descriptor, for: PollEvent.readable, thread) }
-            let accepted = Socket(isStream: true)
-            let number = open(accepted, in: thread, flags: call == .accept ? 0 : thread[3])
+            let accepted = Socket(isStream: true, isIPv6: socket.isIPv6)
+            let number = open(accepted, in: thread, flags: thread[.flags])
             guard number >= 0 else { return .result(number) }
-            descriptor.receive(count: 1)
-            network.accept(accepted, from: socket, at: now)
-            thread.write(address: accepted.remote, at: thread[1], length: thread[2])
+            for option in [SocketOption.receiveTimeout, SocketOption.sendTimeout] where socket.options[option] != nil {
+                thread.descriptor(number)?.setOption(option, descriptor.option(option))
+            }
+            network.accept(accepted, from: socket, descriptor, at: now)
+            thread.write(accepted.remote, of: socket)
             return .result(number)
         case .shutdown:
-            let (reading, writing) = (thread[1].int32 != 1, thread[1].int32 != 0)
+            let side = thread[.operation].int32
+            let (reading, writing) = (side != Shutdown.writing, side != Shutdown.reading)
             if reading { socket.isReadShut = true }
             // Shutting a listener down ends the calls that wait in `accept`.
             if socket.backlog != nil, reading { network.close(socket, at: now) }
             if socket.isStream ? socket.remote != nil : reading && !writing { return .pass }
-            if !socket.isStream, reading { system(.shutdown, descriptor, 0) }
+            if !socket.isStream, reading { system(.shutdown, descriptor, Shutdown.reading) }
             return .result(socket.remote == nil && socket.end != nil ? Errno.notConnected : 0)
         case .getsockname:
-            thread.write(address: socket.local ?? Endpoint(address: 0, port: 0), at: thread[1], length: thread[2])
+            thread.write(socket.local ?? socket.anyAddress, of: socket)
             return .result(0)
         case .getpeername:
             guard socket.remote != nil, !socket.isConnecting, !socket.wasReset else {
                 return .result(Errno.notConnected)
             }
-            thread.write(address: socket.remote, at: thread[1], length: thread[2])
+            thread.write(socket.remote, of: socket)
             return .result(0)
-        case _: return useOption(of: socket, sets: call == .setsockopt, descriptor, thread)
+        case _: return useOption(of: socket, descriptor, thread)
         }
     }
 
     private func connect(_ socket: Socket, _ descriptor: Descriptor, _ thread: TracedThread) -> Outcome {
         if !thread.call.isRetry {
-            let endpoint = Endpoint(socketAddress: thread.read(thread[1], 8))
+            let endpoint = thread.endpoint(for: socket)
             guard socket.isStream else { return .result(network.connectDatagrams(socket, to: endpoint)) }
             guard let endpoint else { return .result(Errno.noFamily) }
             if socket.isConnecting { return .result(Errno.already) }
@@ -108,42 +110,26 @@ extension Tracer {
         return outcome
     }
 
-    private func useOption(of socket: Socket, sets: Bool, _ descriptor: Descriptor, _ thread: TracedThread) -> Outcome {
-        let option = thread[1].int32 << 16 | thread[2] & 0xffff
-        guard option != SocketOption.receiveTimeout, option != SocketOption.sendTimeout else { return .pass }
-        guard !sets else {
-            socket.options[option] = thread.read(thread[3], min(thread[4].int32, 256))
-            socket.applyOptions()
-            if option == SocketOption.sendBuffer { socket.shrinkBuffer(option, of: descriptor) }
-            if socket.number(of: SocketOption.receiveMinimum) > 1 { reportLeak("sets SO_RCVLOWAT", by: thread) }
-            return .result(0)
-        }
-        // The pair has an error of its own after a failed connection.
-        if option == SocketOption.error { _ = descriptor.option(option) }
-        let value = Array(socket.value(of: option).prefix(thread.readWord(thread[4], size: 4)))
-        thread.write([UInt8](value.count, size: 4), at: thread[4])
-        return .result(thread.write(value, at: thread[3]))
-    }
-}
-
-extension Endpoint {
-    /// Reads a `sockaddr_in`; `nil` for another family.
-    init?(socketAddress bytes: [UInt8]) {
-        guard bytes.count >= 8, bytes.field(at: 0, size: 2) == SocketKind.internet else { return nil }
-        let reversed = Array(bytes.prefix(8).reversed())
-        self.init(address: reversed.field(at: 0, size: 4), port: reversed.field(at: 4, size: 2))
-    }
-
-    var socketAddress: [UInt8] {
-        [UInt8](SocketKind.internet, size: 2) + [UInt8](port << 32 | address, size: 6).reversed() + [UInt8](zeros: 8)
-    }
 }
 
 extension TracedThread {
+    /// The address that the present call names; `nil` if it is of another family than a socket's, or too short.
+    fileprivate func endpoint(for socket: Socket) -> Endpoint? {
+        let bytes = read(self[.address], min(self[.addressLength].int32, Endpoint.longestAddress))
+        let isIPv6 = bytes.field(at: 0, size: 2) == SocketKind.internet6
+        let mayMix = !socket.isStream && !isIPv6 && call.number == .connect
+        return isIPv6 == socket.isIPv6 || mayMix ? Endpoint(socketAddress: bytes) : nil
+    }
+
+    /// Returns an address from the present call.
+    fileprivate func write(_ endpoint: Endpoint?, of socket: Socket) {
+        let bytes = endpoint?.socketAddress(inIPv6: socket.isIPv6) ?? []
+        write(socketAddress: bytes, at: self[.address], length: self[.addressLength])
+    }
+
     /// Writes a socket address, as far as its buffer reaches, and its length.
-    func write(address endpoint: Endpoint?, at address: Int, length: Int) {
+    func write(socketAddress bytes: [UInt8], at address: Int, length: Int) {
         guard address != 0 else { return }
-        let bytes = endpoint?.socketAddress ?? []
         write(Array(bytes.prefix(readWord(length, size: 4))), at: address)
         write([UInt8](bytes.count, size: 4), at: length)
     }

@@ -2,35 +2,14 @@ import MeshCore
 
 /// The calls that write to a descriptor, which the tracer performs itself unless the file is outside the simulation.
 extension Tracer {
-    /// The most bytes that one attempt writes to a pipe or a socket; neither holds more.
-    private static let writeLimit: Int = 1 << 18
-
     func write(_ thread: TracedThread) -> Outcome {
-        let transfer = Transfer(thread)
-        return transfer.finish(write(transfer, thread), thread)
+        guard let descriptor = thread.file else { return .pass }
+        let transfer = Transfer(thread, isReading: false)
+        return transfer.finish(write(transfer, to: descriptor, thread), thread)
     }
 
-    func sendFile(_ thread: TracedThread) -> Outcome {
-        guard let source = thread.descriptor(thread[1]), let status = source.status, status.kind == .regular,
-            !identities.isKernelFile(status)
-        else { return .result(Errno.invalid) }
-        let offset = thread[2] == 0 ? source.offset : thread.readWord(thread[2])
-        guard offset >= 0 else { return .result(Errno.invalid) }
-        let outcome = write(Transfer(source.read(at: offset, count: min(max(thread[3], 0), Self.writeLimit))), thread)
-        let count: Int
-        switch outcome {
-        case .result(let result), .wait(.sync(_, let result)): count = max(result, 0)
-        case .pass, .wait: return outcome
-        }
-        if thread[2] == 0 { source.offset = offset + count }
-        thread.write([UInt8](words: [offset + count]), at: thread[2])
-        return outcome
-    }
-
-    private func write(_ transfer: Transfer, _ thread: TracedThread) -> Outcome {
-        guard let descriptor = thread.descriptor(thread[0]), let status = descriptor.status,
-            status.kind == .socket || !transfer.isMessage
-        else { return .pass }
+    func write(_ transfer: Transfer, to descriptor: Descriptor, _ thread: TracedThread) -> Outcome {
+        guard let status = descriptor.status, status.kind == .socket || !transfer.isMessage else { return .pass }
         // A single byte, or a write to an `eventfd`, only wakes a thread.
         if status.kind != .other, transfer.count > 1 || streams.outputs[status.id] != nil { noteActivity() }
         if let (command, stream) = streams.outputs[status.id] {
@@ -52,7 +31,9 @@ extension Tracer {
             }
         case .socket:
             guard let socket = files[status] as? Socket else { return writeUnixSocket(descriptor, transfer, thread) }
-            guard socket.isStream else { return sendDatagram(socket, transfer, thread) }
+            guard socket.isStream else { return sendDatagram(socket, descriptor, transfer, thread) }
+            // As when the kernel has that feature turned off.
+            if transfer.flags.has(MessageFlag.fastOpen) { return .result(Errno.notSupported) }
             if transfer.flags.has(MessageFlag.urgent) { reportLeak("sends urgent data", by: thread) }
             // Linux cuts a send short only if it must not block.
             let mayBeShort =
@@ -73,7 +54,7 @@ extension Tracer {
         _ descriptor: Descriptor, _ transfer: Transfer, _ thread: TracedThread, attempt: ([UInt8]) -> Int
     ) -> Outcome {
         repeat {
-            let bytes = transfer.gather(from: thread, start: thread.call.progress, limit: Self.writeLimit)
+            let bytes = transfer.gather(from: thread, start: thread.call.progress, limit: Transfer.attemptLimit)
             let count = bytes.isEmpty && transfer.count > 0 ? Errno.fault : attempt(bytes)
             if count == Errno.again {
                 return waitUntilReady(descriptor, for: PollEvent.writable, flags: transfer.flags, thread)
@@ -90,25 +71,21 @@ extension Tracer {
 
     private func writeUnixSocket(_ descriptor: Descriptor, _ transfer: Transfer, _ thread: TracedThread) -> Outcome {
         let isUnix = { descriptor.option(SocketOption.domain).field(at: 0) == SocketKind.unix }
-        guard transfer.name != 0 || transfer.hasControl || !isUnix() else {
+        guard transfer.name != 0 || transfer.control.count != 0 || !isUnix() else {
             return writeStream(descriptor, transfer, thread) { descriptor.send($0) }
+        }
+        // The kernel knows no virtual sockets; programs such as `ss` then read the tables under /proc/net.
+        if descriptor.option(SocketOption.domain).field(at: 0) == SocketKind.netlink,
+            descriptor.option(SocketOption.protocolNumber).field(at: 0) == SocketKind.diagnostics
+        {
+            return .result(Errno.notSupported)
         }
         // Paths, descriptors and credentials have their meaning only in the program.
         let result = descriptor.withoutBlocking { execute(thread) }
         guard result == Errno.again, descriptor.isBlocking, !transfer.flags.has(MessageFlag.dontWait) else {
             return .result(result)
         }
-        return .wait(.anything(since: progress))
-    }
-
-    private func sendDatagram(_ socket: Socket, _ transfer: Transfer, _ thread: TracedThread) -> Outcome {
-        let destination = transfer.name == 0 ? socket.remote : Endpoint(socketAddress: thread.read(transfer.name, 8))
-        guard let destination else { return .result(Errno.destinationRequired) }
-        guard transfer.count <= 65_507 else { return .result(Errno.messageSize) }
-        let payload = Bytes(transfer.gather(from: thread))
-        digest.mix(payload)
-        serviceFiles()
-        return .result(network.send(payload, from: socket, to: destination, at: now))
+        return .wait(.anything)
     }
 
     private func write(

@@ -1,5 +1,10 @@
 /// The arguments of any of the calls that read or write.
 struct Transfer {
+    /// The most bytes that one attempt moves; no pipe or socket holds more.
+    static let attemptLimit: Int = 1 << 18
+    /// The most segments that Linux takes.
+    private static let segmentLimit: Int = 1_024
+
     private var segments: [(address: Int, count: Int)] = []
     /// The bytes to write, if they do not come from the program's memory.
     private var content: [UInt8]?
@@ -9,37 +14,41 @@ struct Transfer {
     /// Whether the call is one for sockets only.
     var isMessage: Bool = false
     var isSynchronous: Bool = false
-    /// The address of the peer's `sockaddr`, and of its length if the call reads.
+    /// The address of the peer's `sockaddr`; its length if the call writes, and otherwise the address of that.
     var name: Int = 0
     var nameLength: Int = 0
-    /// The address of the `msghdr`, if there is one.
+    /// The address of the `msghdr`, if there is one, and the place of its control messages.
     var header: Int = 0
-    var hasControl: Bool = false
+    var control: (address: Int, count: Int) = (0, 0)
 
     init(_ content: [UInt8]) { self.content = content }
 
-    init(_ thread: TracedThread) {
-        switch thread.call.number {
-        case .read?, .write?: segments = [(thread[1], thread[2])]
-        case .pread64?, .pwrite64?: (segments, offset) = ([(thread[1], thread[2])], thread[3])
-        case .recvfrom?, .sendto?:
-            (segments, isMessage) = ([(thread[1], thread[2])], true)
-            (flags, name, nameLength) = (thread[3], thread[4], thread[5])
-        case .recvmsg?, .sendmsg?, .recvmmsg?, .sendmmsg?:
-            let fields = thread.read(thread[1], 48)
-            segments = Self.segments(fields.field(at: 16), fields.field(at: 24), thread)
-            (header, isMessage, hasControl) = (thread[1], true, fields.field(at: 40) != 0)
-            (flags, name, nameLength) = (thread[Self.isBatch(thread) ? 3 : 2], fields.field(at: 0), header + 8)
-        case let call:
-            segments = Self.segments(thread[1], thread[2], thread)
-            if call != .readv, call != .writev, thread[3] >= 0 { offset = thread[3] }
-            isSynchronous = call == .pwritev2 && thread[5].has(6)
+    init(_ thread: TracedThread, isReading: Bool) {
+        isMessage = thread.has(.message) || thread.has(.address)
+        if isMessage { flags = thread[.flags] }
+        if thread.has(.offset), thread[.offset] >= 0 || !thread.has(.vector) { offset = thread[.offset] }
+        let synchronous = 6
+        isSynchronous = thread.call.number == .pwritev2 && thread[.flags].has(synchronous)
+        guard thread.has(.message) else {
+            let (vector, count) = (thread[.vector], thread[.count])
+            segments = thread.has(.vector) ? Self.segments(vector, count, thread) : [(thread[.buffer], count)]
+            (name, nameLength) = (thread[.address], thread[.addressLength])
+            return
         }
+        header = thread[.message]
+        let fields = thread.read(header, MessageHeader.flags)
+        segments = Self.segments(
+            fields.field(at: MessageHeader.vector), fields.field(at: MessageHeader.vectorCount), thread)
+        control = (fields.field(at: MessageHeader.control), fields.field(at: MessageHeader.controlLength))
+        name = fields.field(at: MessageHeader.name)
+        nameLength = isReading ? header + MessageHeader.nameLength : fields.field(at: MessageHeader.nameLength, size: 4)
     }
 
     private static func segments(_ address: Int, _ count: Int, _ thread: TracedThread) -> [(Int, Int)] {
-        let vector = thread.read(address, 16 * min(count.int32, 1_024))
-        return stride(from: 0, to: vector.count, by: 16).map { (vector.field(at: $0), vector.field(at: $0 + 8)) }
+        let vector = thread.read(address, MemoryRange.byteCount * min(count.int32, segmentLimit))
+        return stride(from: 0, to: vector.count, by: MemoryRange.byteCount).map {
+            (vector.field(at: $0), vector.field(at: $0 + 8))
+        }
     }
 
     /// Whether the call takes several messages, of which the tracer transfers only the first.
@@ -52,8 +61,21 @@ struct Transfer {
         guard Self.isBatch(thread), !thread.call.wasExecuted, case .result(let count) = outcome, count >= 0 else {
             return outcome
         }
-        thread.write([UInt8](count, size: 4), at: header + 56)
+        thread.write([UInt8](count, size: 4), at: header + MessageHeader.transferred)
         return .result(1)
+    }
+
+    /// Writes what a call that reads returns besides the bytes.
+    func describe(
+        sender: [UInt8] = [], control messages: [ControlMessage] = [], isTruncated: Bool = false,
+        to thread: TracedThread
+    ) {
+        thread.write(socketAddress: sender, at: name, length: nameLength)
+        guard header != 0 else { return }
+        let (bytes, isShort) = ControlMessage.encode(messages, room: control.address == 0 ? 0 : control.count)
+        thread.write(bytes, at: control.address)
+        let flags = (isTruncated ? MessageFlag.truncated : 0) | (isShort ? MessageFlag.controlTruncated : 0)
+        thread.write([UInt8](words: [bytes.count]) + [UInt8](flags, size: 4), at: header + MessageHeader.controlLength)
     }
 
     /// The number of bytes, up to the most that Linux transfers at once.

@@ -1,7 +1,6 @@
 /// The disk of a host: real files in memory, a log of what is not durable yet, and faults.
 final class Disk {
     private static let root: Path = "\(HostSettings.diskFolder)"
-    private static let snapshot: Path = "/run/mesh/snapshot"
 
     var conditions: HostConditions = HostConditions()
     private(set) var log: DiskLog
@@ -31,7 +30,7 @@ final class Disk {
         else {
             return nil
         }
-        return Journal.Name(path: parent.name / name, directory: status.id.inode)
+        return Journal.Name(path: parent.name.onDisk / name, directory: status.id.inode)
     }
 
     // MARK: Faults
@@ -142,16 +141,5 @@ final class Disk {
     func wipe() {
         forgetChanges()
         for name in FileTree.names(in: Self.root) { FileTree.remove(Self.root / name) }
-    }
-
-    func save() {
-        FileTree.remove(Self.snapshot)
-        system(.mkdir, Self.snapshot, 0o700)
-        FileTree.copyContent(of: Self.root, to: Self.snapshot)
-    }
-
-    func restore() {
-        wipe()
-        FileTree.copyContent(of: Self.snapshot, to: Self.root)
     }
 }

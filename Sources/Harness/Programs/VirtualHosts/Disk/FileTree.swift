@@ -15,12 +15,22 @@ enum FileTree {
         return names.filter { $0 != "." && $0 != ".." }.sorted { $0.bytes.lexicographicallyPrecedes($1.bytes) }
     }
 
+    /// Everything below a directory.
+    static func entries(in path: Path) -> [Path] {
+        names(in: path).map { path / $0 }.flatMap { child in
+            [child] + (FileStatus(path: child, followsLinks: false)?.kind == .directory ? entries(in: child) : [])
+        }
+    }
+
     /// The regular files below a directory.
     static func files(in path: Path) -> [Path] {
-        names(in: path).map { path / $0 }.flatMap { child in
-            let kind = FileStatus(path: child, followsLinks: false)?.kind
-            return kind == .directory ? files(in: child) : kind == .regular ? [child] : []
-        }
+        entries(in: path).filter { FileStatus(path: $0, followsLinks: false)?.kind == .regular }
+    }
+
+    static func makeFolders(_ path: Path) {
+        guard system(.mkdir, path, 0o755) == Errno.noEntry, path.parts.directory != path else { return }
+        makeFolders(path.parts.directory)
+        system(.mkdir, path, 0o755)
     }
 
     /// Removes a file or a folder, without following symbolic links.
@@ -32,6 +42,37 @@ enum FileTree {
 
     static func copyContent(of source: Path, to target: Path, keepsDates: Bool = false) {
         for name in names(in: source) { copy(source / name, to: target / name, keepsDates: keepsDates) }
+    }
+
+    /// Fills an empty folder with a copy of another, with its permissions, hard links and extended attributes.
+    static func mirror(_ source: Path, to target: Path, except skipped: Path) {
+        var copies: [FileID: Path] = [:]
+        for path in entries(in: source) where path != source / skipped {
+            let copy: Path = Path(target.bytes + path.bytes.dropFirst(source.bytes.count))
+            guard let file = Descriptor(opening: path, OpenFlag.path | OpenFlag.noFollow), let status = file.status
+            else { continue }
+            if let first = copies[status.id] {
+                system(.link, first, copy)
+                continue
+            }
+            recreate(file, at: copy)
+            copyAttributes(of: path, to: copy)
+            if status.linkCount > 1 { copies[status.id] = copy }
+        }
+        system(.chmod, target, FileStatus(path: source)?.permissions ?? 0o700)
+    }
+
+    private static func copyAttributes(of source: Path, to target: Path) {
+        let length: Int = system(.llistxattr, source, 0, 0)
+        guard length > 0 else { return }
+        let longestValue: Int = 1 << 16
+        for name in [UInt8](capacity: length, reading: { system(.llistxattr, source, $0, length) }).split(separator: 0)
+        {
+            let value = [UInt8](capacity: longestValue) {
+                system(.lgetxattr, source, Path(Array(name)), $0, longestValue)
+            }
+            system(.lsetxattr, target, Path(Array(name)), value, value.count, 0)
+        }
     }
 
     /// Copies a file or a whole folder, and returns whether it exists.
@@ -58,14 +99,18 @@ enum FileTree {
             let buffer = Buffer(count: 4_096)
             system(.symlink, Path(buffer.prefix(system(.readlinkat, file, "", buffer, buffer.count))), path)
         case .regular:
-            let exclusive = 0x80
-            let flags = OpenFlag.writeOnly | OpenFlag.create | exclusive
+            let flags = OpenFlag.writeOnly | OpenFlag.create | OpenFlag.exclusive
             guard let source = Descriptor(opening: file.path),
                 let copy = Descriptor(opening: path, flags, permissions: status.permissions)
             else { return }
             system(.ftruncate, copy, status.size)
             for range in source.dataRanges(in: 0..<status.size) {
-                copy.write(source.read(at: range.lowerBound, count: range.count), at: range.lowerBound)
+                let position = Buffer([UInt8](words: [range.lowerBound]))
+                copy.offset = range.lowerBound
+                while position[0] < range.upperBound {
+                    let count = system(.sendfile, copy, source, position, range.upperBound - position[0])
+                    guard count > 0 || count == Errno.interrupted else { return }
+                }
             }
         case .pipe, .socket, .device, .other: system(.mknod, path, status.kind.rawValue << 12 | status.permissions)
         }

@@ -15,7 +15,7 @@ struct LossReport {
         self.log = log
         let changes = log.journal.entries.map(\.change)
         let open = log.files.values.map(\.file) + changes.compactMap(\.heldFile)
-        let paths = open.map(\.name) + changes.flatMap(\.names).map(\.path)
+        let paths = open.map(\.name.onDisk) + changes.flatMap(\.names).map(\.path)
         files = Set(paths.map(\.bytes)).sorted { $0.lexicographicallyPrecedes($1) }.map {
             (Path($0), FileStatus(path: Path($0), followsLinks: false))
         }
@@ -81,6 +81,11 @@ struct LossReport {
 }
 
 extension Path {
+    /// For the real name of a file on the disk: the one that it has there, and not in a volume of an image.
+    var onDisk: Path {
+        bytes.starts(with: HostSettings.diskFolder.utf8) ? self : Path(HostSettings.diskFolder.utf8 + bytes)
+    }
+
     /// The path for a report: relative if it is on the simulated disk.
     var shortText: String {
         guard !bytes.elementsEqual(HostSettings.diskFolder.utf8) else { return "." }

@@ -1,3 +1,4 @@
+import CTracer
 import MeshCore
 
 /// The socket between `mesh` and the tracer of a host.
@@ -22,10 +23,13 @@ final class Channel {
         }
     }
 
+    func send(descriptor: Descriptor) { _ = descriptor.withWord { mesh_send_descriptor(socket.number, $0) } }
+    func receiveDescriptor() -> Descriptor? { Descriptor(mesh_receive_descriptor(socket.number)) }
+
     /// Waits for a message; returns `nil` if the other end is gone.
     func receive<Message: WireCodable>() -> Message? {
         var bytes: [UInt8] = []
-        // Requests and responses alternate, so a read never includes a part of the next message.
+        // The socket keeps the bounds of each piece, so a read never includes a part of the next message.
         while bytes.count < max(bytes.field(at: 0, size: 4), 4) {
             let count = system(.read, socket, buffer, buffer.count)
             guard count > 0 || count == Errno.interrupted else { return nil }

@@ -8,11 +8,13 @@ package final class HostConnection {
     private static let server: Mutex<Descriptor?> = Mutex(nil)
 
     private var channel: Channel?
+    private let preparedDisk: PreparedDisk?
     private var tracerID: Int = 0
     private var failure: String = "its tracer ended unexpectedly"
     private let affinity: ProcessorAffinity = ProcessorAffinity.acquire()
 
     package init(_ settings: HostSettings) {
+        preparedDisk = settings.preparedDisk
         guard let (near, far) = Self.socketPair() else {
             failure =
                 system(.getpid) < 0 ? "processes can be simulated only on Linux for x86-64" : "too many open files"
@@ -40,6 +42,10 @@ package final class HostConnection {
 
     package func exchange(_ request: HostRequest) -> HostResponse {
         channel?.send(request)
+        if let preparedDisk, request.actions.contains(.reuseSetup) {
+            channel?.send(descriptor: preparedDisk.folder)
+            channel?.send(preparedDisk.result)
+        }
         return channel?.receive() ?? HostResponse(events: [.failed(failure)])
     }
 
@@ -72,6 +78,14 @@ package final class HostConnection {
     /// What the programs have changed in ``HostSettings/privateFolders``, except in the ignored ones.
     package func changes(in folders: [String], uses: [String: FileUse], ignored: [String]) -> FileChanges {
         FileChanges(ofTracer: tracerID, folders: folders, uses: uses, ignored: ignored)
+    }
+
+    /// A text that changes whenever a regular file does; `nil` if there is none.
+    package static func stamp(ofFile path: String) -> String? {
+        guard let status = FileStatus(path: "\(path)"), status.kind == .regular else { return nil }
+        var digest: Digest = Digest()
+        for number in [status.id.inode, status.size, status.modificationDate, status.changeDate] { digest.mix(number) }
+        return String(digest.description.prefix(16))
     }
 
     private static func socketPair() -> (Descriptor, Descriptor)? {

@@ -21,6 +21,8 @@ package struct HostConditions: Equatable, Sendable {
     /// How many times as long as usual each call takes.
     package var slowdown: Int = 1
     package var reportsCalls: Bool = false
+    /// Whether the host reports the files of the machine that programs use, as ``HostEvent/opens(path:_:size:)``.
+    package var reportsInputs: Bool = false
     /// Whether the host reports ``HostEvent/diskCall(_:path:)``, which changes nothing else.
     package var reportsDiskCalls: Bool = false
     /// The calls right before which a step ends, with ``HostEvent/stopped(_:path:isBefore:)``.
@@ -105,12 +107,19 @@ package enum HostAction: Equatable, Sendable {
     case dumpStacks(Int)
     /// Adds to ``HostSettings/preemptions``.
     case preempt(Preemption)
+    /// Resets the connections to other hosts, so that a program stops waiting for them.
+    case resetConnections
+    /// Stands for the launch of a setup: copies ``HostSettings/preparedDisk``, and reports what that setup did.
+    case reuseSetup
+    /// Makes the disk a ``PreparedDisk``, or fails.
+    case endSetup
 }
 
 extension HostRequest: WireCodable {
     package func encode(into writer: inout WireWriter) {
         for number in [time, conditions.epoch, conditions.slowdown] { writer.integer(number) }
         writer.flag(conditions.reportsCalls)
+        writer.flag(conditions.reportsInputs)
         writer.flag(conditions.reportsDiskCalls)
         writer.flag(conditions.preempts)
         writer.items(conditions.stopsBefore) { $0.byte($1.rawValue) }
@@ -126,6 +135,7 @@ extension HostRequest: WireCodable {
         conditions.epoch = try reader.integer()
         conditions.slowdown = try reader.integer()
         conditions.reportsCalls = try reader.flag()
+        conditions.reportsInputs = try reader.flag()
         conditions.reportsDiskCalls = try reader.flag()
         conditions.preempts = try reader.flag()
         for _ in 0..<(try reader.integer()) { conditions.stopsBefore.append(try reader.choice()) }
@@ -141,7 +151,7 @@ extension HostAction: WireCodable {
     /// The actions without operands, whose tags follow those of the others.
     private static let plain: [HostAction] = [
         .kill, .powerFailure(tears: false), .powerFailure(tears: true), .syncDisk, .wipeDisk, .saveDisk, .restoreDisk,
-        .corruptDisk, .detach, .terminateAll, .describeThreads,
+        .corruptDisk, .detach, .terminateAll, .describeThreads, .resetConnections, .reuseSetup, .endSetup,
     ]
 
     package func encode(into writer: inout WireWriter) {
@@ -164,7 +174,7 @@ extension HostAction: WireCodable {
             writer.byte(8)
             preemption.encode(into: &writer)
         case .kill, .powerFailure, .syncDisk, .wipeDisk, .saveDisk, .restoreDisk, .corruptDisk, .detach, .terminateAll,
-            .describeThreads:
+            .describeThreads, .resetConnections, .reuseSetup, .endSetup:
             writer.byte(UInt8(9 + Self.plain.prefix { $0 != self }.count))
         }
     }

@@ -54,7 +54,7 @@ package enum HostEvent: Sendable {
     /// The byte that ``HostAction/corruptFile(_:)`` has changed; the path is `nil` if no matching file has data.
     case corrupted(path: String?, offset: Int)
     case threads(ThreadEvent)
-    /// A program opens a file that ``Overlays`` cover.
+    /// A program opens a file that ``Overlays`` cover, or one of ``HostConditions/reportsInputs``.
     case opens(path: String, FileUse.Access, size: Int)
 }
 

@@ -49,6 +49,10 @@ package struct HostSettings: Equatable, Sendable {
     package var privateFolders: [String] = []
     /// A folder with what those contain at first in place of the real files, under their absolute paths.
     package var initialFiles: String?
+    /// For a host with a disk: the folder that is its root, with an ``ImageLayout``; `nil` for that of the machine.
+    package var image: String?
+    /// What ``HostAction/reuseSetup`` takes; it travels with that action.
+    package var preparedDisk: PreparedDisk?
 
     package init(address: Int, seed: UInt64, hosts: [Int], hasDisk: Bool, folder: String, environment: [String]) {
         self.address = address
@@ -76,7 +80,7 @@ extension HostSettings: WireCodable {
         writer.integer(preemptions.firstIndex { $0 == haltingPreemption } ?? preemptions.count)
         for flag in [takesSamples, reportsStalls] { writer.flag(flag) }
         writer.items(privateFolders) { $0.text($1) }
-        writer.optionalText(initialFiles)
+        for text in [initialFiles, image] { writer.optionalText(text) }
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -95,5 +99,6 @@ extension HostSettings: WireCodable {
         haltingPreemption = preemptions.dropFirst(try reader.integer()).first
         (takesSamples, reportsStalls) = try (reader.flag(), reader.flag())
         (privateFolders, initialFiles) = try (reader.texts(), reader.optionalText())
+        image = try reader.optionalText()
     }
 }

@@ -1,18 +1,23 @@
 package import MeshCore
 
-/// An IPv4 address and a port.
+/// An address and a port.
 package struct Endpoint: Hashable, Sendable {
+    /// The IPv4 address, or the one whose twin in IPv6 is meant.
     package var address: Int
     package var port: Int
+    var isIPv6: Bool = false
 
-    package init(address: Int, port: Int) { (self.address, self.port) = (address, port) }
+    package init(address: Int, port: Int, isIPv6: Bool = false) {
+        (self.address, self.port, self.isIPv6) = (address, port, isIPv6)
+    }
 
     var isLoopback: Bool { address >> 24 == 127 }
 }
 
 /// The addresses of hosts: 10.0.0.1 for `n1`, and 10.1.0.1 for the client `c1`.
 package enum HostAddress {
-    private static let nodes: Int = 0x0a00_0000
+    static let network: Int = 0x0a00_0000
+    private static let nodes: Int = network
     private static let clients: Int = 0x0a01_0000
     static let loopback: Int = 0x7f00_0001
 
@@ -53,6 +58,9 @@ package struct Packet: Equatable, Sendable {
     var acknowledged: Int = 0
     /// How many bytes after `acknowledged` the sender of this packet accepts.
     var window: Int = 0
+    /// The fields of IP that the receiver of a datagram can ask for.
+    var hopLimit: UInt8 = 0
+    var service: UInt8 = 0
     package var payload: Bytes = Bytes()
 
     /// Returns an empty packet in the opposite direction.
@@ -72,6 +80,8 @@ extension Packet: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.byte(kind.rawValue)
         for number in numbers { writer.integer(number) }
+        writer.flag(source.isIPv6)
+        for byte in [hopLimit, service] { writer.byte(byte) }
         writer.bytes(payload)
     }
 
@@ -83,6 +93,9 @@ extension Packet: WireCodable {
         sequence = try reader.integer()
         acknowledged = try reader.integer()
         window = try reader.integer()
+        source.isIPv6 = try reader.flag()
+        destination.isIPv6 = source.isIPv6
+        (hopLimit, service) = try (reader.byte(), reader.byte())
         payload = try reader.bytes(limit: .max)
     }
 }

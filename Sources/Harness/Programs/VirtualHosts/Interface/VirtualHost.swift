@@ -1,4 +1,4 @@
-import Synchronization
+import CTracer
 
 /// A Linux host whose programs run under virtual time, as a value.
 ///
@@ -19,14 +19,15 @@ package struct VirtualHost: Sendable {
     package mutating func step(_ request: HostRequest) -> HostResponse {
         defer { position += 1 }
         if let response = shared.response(to: request, at: position, settings) { return response }
-        let past = shared.steps(before: position)
-        shared = SharedHost()
-        for (index, step) in past.enumerated()
-        where shared.response(to: step.request, at: index, settings)?.digest != step.response.digest {
+        guard let copy = SharedHost(repeating: shared.steps(before: position), settings) else {
             return HostResponse(events: [.failed("its programs did not repeat their past, so they cannot be copied")])
         }
+        shared = copy
         return shared.response(to: request, at: position, settings) ?? HostResponse()
     }
+
+    /// Makes the steps of the calling thread cheaper; it must start no other process until it has turned this off.
+    package static func matchProcessorMode(_ isOn: Bool) { mesh_set_traps(isOn ? 1 : 0) }
 
     package var processes: [(id: Int, command: String)] { shared.processes }
 
@@ -40,6 +41,12 @@ package struct VirtualHost: Sendable {
         }
     }
 
+    /// What a run that does not repeat may be caused by on this machine; `nil` if nothing is known.
+    package static let randomnessHint: String? = {
+        guard Path("/proc/cpuinfo").content.firstRange(of: Array("cpuid_fault".utf8)) == nil else { return nil }
+        return "this processor cannot hide the instructions rdrand and rdseed, which a program may use"
+    }()
+
     /// Why this machine cannot run virtual hosts; `nil` if it can.
     package static let unavailableReason: String? = {
         var host = VirtualHost(
@@ -48,34 +55,4 @@ package struct VirtualHost: Sendable {
         for case .failed(let reason) in host.step(HostRequest(time: 0, actions: [])).events { return reason }
         return nil
     }()
-}
-
-/// The tracer of a host, and the steps that it has taken.
-private final class SharedHost: Sendable {
-    typealias Step = (request: HostRequest, response: HostResponse)
-
-    private struct State {
-        var connection: HostConnection?
-        var steps: [Step] = []
-    }
-
-    private let state: Mutex<State> = Mutex(State())
-
-    /// Returns `nil` if another step was taken at this position.
-    func response(to request: HostRequest, at position: Int, _ settings: HostSettings) -> HostResponse? {
-        state.withLock { state in
-            guard position == state.steps.count else {
-                return position < state.steps.count && state.steps[position].request == request
-                    ? state.steps[position].response : nil
-            }
-            if state.connection == nil { state.connection = HostConnection(settings) }
-            let response = state.connection?.exchange(request) ?? HostResponse()
-            state.steps.append((request, response))
-            return response
-        }
-    }
-
-    func steps(before position: Int) -> [Step] { state.withLock { Array($0.steps.prefix(position)) } }
-
-    var processes: [(id: Int, command: String)] { state.withLock { $0.connection?.processes ?? [] } }
 }

@@ -20,6 +20,7 @@ extension FileChanges {
         for (path, change) in effective {
             let isKept: Bool = change.isDirectory && FileStatus(path: path, followsLinks: false)?.kind == .directory
             let busy: Path? = isKept ? nil : busyPart(of: path, mayBeOpen: change.extends(path))
+            if extended.contains(path.bytes), FileStatus(path: path) == nil { return path.bytes.text }
             if let found = busy ?? movedFolder(above: path) { return found.bytes.text }
         }
         return nil

@@ -11,6 +11,8 @@ package struct FileChanges: Sendable {
     private var changes: [[UInt8]: Change] = [:]
     /// The files of which an earlier run has written a version that is not kept.
     package private(set) var omitted: Set<String> = []
+    /// The real files to which runs have appended, and which must not return if the user deletes them.
+    private(set) var extended: Set<[UInt8]> = []
     private var runCount: Int = 0
 
     package init() {}
@@ -71,6 +73,7 @@ package struct FileChanges: Sendable {
         }
         runCount += 1
         for (path, change) in later.changes {
+            if case .file(_, _, let use) = change, use.hasExisted { extended.insert(path) }
             guard case .file(let old, _, _)? = changes.updateValue(change, forKey: path),
                 case .file(let new, let permissions, let use) = change
             else { continue }

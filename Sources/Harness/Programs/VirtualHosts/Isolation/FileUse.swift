@@ -10,7 +10,10 @@ package struct FileUse: Sendable {
     /// The size of the file when it was first opened for appending.
     private(set) var appendOffset: Int?
 
-    package init(first: Access) { self.first = first }
+    /// Whether it had content before the run.
+    let hasExisted: Bool
+
+    package init(first: Access, size: Int = 0) { (self.first, hasExisted) = (first, size > 0) }
 
     /// Whether the new content may depend on the old.
     var isRewriting: Bool { first == .reads && appendOffset == nil }
@@ -35,12 +38,11 @@ package struct FileUse: Sendable {
 extension FileUse.Access {
     /// Returns `nil` for flags that neither read nor change the content by themselves.
     init?(flags: Int) {
-        let (exclusive, directoryOnly) = (0x80, 0x10000)
-        if flags.has(exclusive) {
+        if flags.has(OpenFlag.exclusive) {
             self = flags.has(OpenFlag.readWrite) ? .invents : .replaces
         } else if flags.has(OpenFlag.truncate | OpenFlag.append) {
             self = flags.has(OpenFlag.truncate) ? .replaces : .appends
-        } else if flags.has(OpenFlag.writeOnly | OpenFlag.path | directoryOnly) {
+        } else if flags.has(OpenFlag.writeOnly | OpenFlag.path | OpenFlag.directory) {
             return nil
         } else {
             self = .reads

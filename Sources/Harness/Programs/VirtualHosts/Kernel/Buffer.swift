@@ -20,6 +20,8 @@ extension Array: Argument where Element: FixedWidthInteger {
 
 /// An `iovec`, which needs no allocation.
 struct MemoryRange: Argument {
+    static let byteCount: Int = 16
+
     let address: Int
     let count: Int
 

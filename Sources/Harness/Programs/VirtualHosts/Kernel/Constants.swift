@@ -2,7 +2,8 @@
 
 /// An error, as the negative result of a system call.
 enum Errno {
-    static let otherDevice: Int = -18
+    static let noChild: Int = -10, otherDevice: Int = -18, illegalSeek: Int = -29, deadlock: Int = -35
+    static let noOption: Int = -92
     static let permission: Int = -1, noEntry: Int = -2, noProcess: Int = -3, interrupted: Int = -4, io: Int = -5
     static let noReader: Int = -6, badDescriptor: Int = -9, again: Int = -11, access: Int = -13, fault: Int = -14
     static let invalid: Int = -22, noSpace: Int = -28, brokenPipe: Int = -32, notImplemented: Int = -38
@@ -18,6 +19,7 @@ enum Errno {
 
 enum Signal {
     static let kill: Int = 9, segmentationFault: Int = 11, pipe: Int = 13, alarm: Int = 14, terminate: Int = 15
+    static let virtualAlarm: Int = 26, profile: Int = 27
     static let child: Int = 17, resume: Int = 18, stop: Int = 19, quit: Int = 3, trap: Int = 5, abort: Int = 6
     /// `SIGCHLD`, `SIGCONT`, `SIGURG` and `SIGWINCH`.
     static let ignoredByDefault: Int = bit(17) | bit(18) | bit(23) | bit(28)
@@ -33,7 +35,7 @@ enum Signal {
 enum OpenFlag {
     static let writeOnly: Int = 1, readWrite: Int = 2, create: Int = 0x40, truncate: Int = 0x200, append: Int = 0x400
     static let nonblocking: Int = 0x800, dataSync: Int = 0x1000, noFollow: Int = 0x20000, closeOnExec: Int = 0x80000
-    static let direct: Int = 0x4000, path: Int = 0x200000
+    static let exclusive: Int = 0x80, direct: Int = 0x4000, directory: Int = 0x10000, path: Int = 0x200000
     /// The directory argument that means the working directory.
     static let workingDirectory: Int = -100
 }
@@ -50,28 +52,83 @@ enum FileKind: Int {
 
 enum PollEvent {
     static let readable: Int = 1, urgent: Int = 2, writable: Int = 4, error: Int = 8, hangUp: Int = 16
-    static let invalid: Int = 32
+    static let invalid: Int = 32, peerClosed: Int = 0x2000
 }
 
 enum MessageFlag {
     static let peek: Int = 2, truncated: Int = 0x20, dontWait: Int = 0x40, waitAll: Int = 0x100
-    static let urgent: Int = 1, errorQueue: Int = 0x2000, noSignal: Int = 0x4000
+    static let urgent: Int = 1, controlTruncated: Int = 8, errorQueue: Int = 0x2000, noSignal: Int = 0x4000
+    static let more: Int = 0x8000, fastOpen: Int = 0x2000_0000
 }
 
 enum SocketKind {
-    static let unix: Int = 1, internet: Int = 2, internet6: Int = 10
-    static let stream: Int = 1, datagram: Int = 2, packets: Int = 5
+    static let unix: Int = 1, internet: Int = 2, internet6: Int = 10, netlink: Int = 16
+    static let stream: Int = 1, datagram: Int = 2, raw: Int = 3, packets: Int = 5
+    /// The bits of the type, beside which `socket` takes flags.
+    static let type: Int = 15
+    static let tcp: Int = 6, udp: Int = 17, routing: Int = 0, diagnostics: Int = 4
 }
 
-/// The level and the name of a socket option, as `level << 16 | name`.
-enum SocketOption {
-    static let reuseAddress: Int = 0x1_0002, type: Int = 0x1_0003, error: Int = 0x1_0004, sendBuffer: Int = 0x1_0007
-    static let receiveBuffer: Int = 0x1_0008, keepAlive: Int = 0x1_0009, linger: Int = 0x1_000d
-    static let reusePort: Int = 0x1_000f, peerCredentials: Int = 0x1_0011, receiveTimeout: Int = 0x1_0014
-    static let sendTimeout: Int = 0x1_0015, isListening: Int = 0x1_001e, protocolNumber: Int = 0x1_0026
-    static let domain: Int = 0x1_0027, ipOptions: Int = 4, segmentSize: Int = 0x6_0002, keepIdle: Int = 0x6_0004
-    static let keepInterval: Int = 0x6_0005, keepCount: Int = 0x6_0006, information: Int = 0x6_000b
-    static let userTimeout: Int = 0x6_0012, receiveMinimum: Int = 0x1_0012
+enum Shutdown {
+    static let reading: Int = 0, writing: Int = 1
+}
+
+/// The flags of the calls that take a directory and a path.
+enum PathFlag {
+    static let noFollow: Int = 0x100, emptyPath: Int = 0x1000
+}
+
+enum MemoryFlag {
+    static let writable: Int = 2, shared: Int = 1, anonymous: Int = 0x20
+}
+
+enum FutexFlag {
+    static let operation: Int = 127, isPrivate: Int = 128, usesDate: Int = 256
+    /// The parts of the word of a futex with priority inheritance.
+    static let owner: Int = 0x3fff_ffff, hasWaiters: Int = 0x8000_0000
+}
+
+enum CloneFlag {
+    static let thread: Int = 0x1_0000, untraced: Int = 0x80_0000
+}
+
+enum WaitFlag {
+    static let noHang: Int = 1, stopped: Int = 2, allChildren: Int = 0x4000_0000
+}
+
+enum WaitStatus {
+    /// The lowest byte of the status of a thread that has not ended.
+    static let stopped: Int = 0x7f
+
+    static func hasEnded(_ status: Int) -> Bool { status & 0xff != stopped }
+}
+
+enum FileControl {
+    static let getFlags: Int = 3, setFlags: Int = 4, waitForLock: Int = 7, waitForFileLock: Int = 38
+}
+
+enum Seek {
+    static let start: Int = 0, current: Int = 1
+}
+
+enum ClockID {
+    static let date: Int = 0, monotonic: Int = 1, process: Int = 2, thread: Int = 3, coarseDate: Int = 5
+    static let alarmDate: Int = 8, atomicDate: Int = 11
+    /// The flag of a sleep or a timer whose time is not a length.
+    static let isAbsolute: Int = 1
+}
+
+/// The commands of `ioctl` that count the bytes in a socket.
+enum SocketControl {
+    static let countUnsent: Int = 0x5411, countUnread: Int = 0x541b
+}
+
+/// The commands of `ioctl` that ask for the address, the peer, the broadcast address and the netmask of an interface.
+enum InterfaceRequest {
+    static let addressQueries: [Int] = [0x8915, 0x8917, 0x8919, 0x891b]
+    static let getIndex: Int = 0x8933
+    /// The size of an `ifreq`, and of the name with which it begins.
+    static let byteCount: Int = 40, nameSize: Int = 16
 }
 
 /// The requests and the events of `ptrace`.
@@ -91,6 +148,8 @@ enum Time {
     static let microsecond: Int = 1_000, millisecond: Int = 1_000_000, second: Int = 1_000_000_000
     /// About 70 years; a longer timeout never ends.
     static let never: Int = Int.max / 4
+    /// The size of a `timespec` or a `timeval`.
+    static let byteCount: Int = 16
 }
 
 extension Int {

@@ -93,6 +93,8 @@ struct PollEntry: BitwiseCopyable {
 
     /// Those of the events that the last poll found ready, and any error or hang-up.
     var ready: Int { word >> 48 & 0xffff }
+    var events: Int { word >> 32 & 0xffff }
+    var descriptor: Int { word.int32 }
 }
 
 extension [PollEntry] {
@@ -125,15 +127,15 @@ final class Descriptor: Argument {
 
     /// The flags of the open file, which all its descriptors share.
     var flags: Int {
-        get { system(.fcntl, number, 3) }
-        set { system(.fcntl, number, 4, newValue) }
+        get { system(.fcntl, number, FileControl.getFlags) }
+        set { system(.fcntl, number, FileControl.setFlags, newValue) }
     }
 
     var isBlocking: Bool { !flags.has(OpenFlag.nonblocking) }
 
     var offset: Int {
-        get { system(.lseek, number, 0, 1) }
-        set { system(.lseek, number, newValue, 0) }
+        get { system(.lseek, number, 0, Seek.current) }
+        set { system(.lseek, number, newValue, Seek.start) }
     }
 
     /// A path that opens the same file, even if it has been deleted.
@@ -186,8 +188,10 @@ final class Descriptor: Argument {
             ? [] : value.prefix(length[0])
     }
 
-    func setOption(_ option: Int, _ value: Int) {
-        system(.setsockopt, number, option >> 16, option & 0xffff, [value], 4)
+    func setOption(_ option: Int, _ value: Int) { setOption(option, [UInt8](value, size: 4)) }
+
+    func setOption(_ option: Int, _ value: [UInt8]) {
+        system(.setsockopt, number, option >> 16, option & 0xffff, value, value.count)
     }
 
     /// Both ends of a new pipe or pair of sockets.

@@ -2,26 +2,25 @@ import MeshCore
 
 /// The TCP and UDP of one host, between the sockets of its programs and the packets of the simulation.
 final class Network {
-    /// Linux's range of ephemeral ports.
-    private static let ephemeralPorts: ClosedRange<Int> = 32_768...60_999
-
     var faults: TransferFaultInjector
+    private(set) var ports: PortTable
     private let address: Int
-    /// The open sockets that have a port of their own.
-    private var bound: [Socket] = []
-    private var links: [Link] = []
+    private var links: [Link.Key: Link] = [:]
+    private var deadlines: DeadlineQueue<Link> = DeadlineQueue()
     private var outgoing: [Packet] = []
     /// The packets from this host to itself, which arrive at once.
     private var looped: [Packet] = []
-    private var nextPort: Int
+    private var linkCount: Int = 0
     private var connectionCount: Int = 0
 
     init(address: Int, seed: UInt64) {
         var random = RandomStream(seed: seed, purpose: 3)
         self.address = address
         faults = TransferFaultInjector(seed: seed)
-        nextPort = random.number(below: Self.ephemeralPorts.count)
+        ports = PortTable(&random)
     }
+
+    var allLinks: [Link] { links.values.sorted { $0.number < $1.number } }
 
     func takePackets() -> [Packet] {
         defer { outgoing = [] }
@@ -30,80 +29,96 @@ final class Network {
 
     /// Drops all connections without telling the peers, as a power failure does.
     func forgetConnections() {
-        for link in links { link.socket?.link = nil }
-        for socket in bound { socket.backlog = nil }
-        (links, bound) = ([], [])
+        for link in links.values { link.socket?.link = nil }
+        for socket in ports.allSockets { socket.backlog = nil }
+        (links, deadlines) = ([:], DeadlineQueue())
+        ports.removeAll()
+    }
+
+    /// Resets all connections to other hosts, which both ends notice.
+    func resetConnections(at now: Int) {
+        for link in allLinks where !isLocal(link.tcp.header.destination) {
+            link.tcp.abort(at: now)
+            update(link, at: now)
+        }
     }
 
     private func isLocal(_ endpoint: Endpoint) -> Bool { endpoint.isLoopback || endpoint.address == address }
 
     // MARK: Calls of programs
 
-    func bind(_ socket: Socket, to wanted: Endpoint) -> Int {
-        guard socket.local == nil else { return Errno.invalid }
-        guard wanted.address == 0 || isLocal(wanted) else { return Errno.noAddress }
-        var endpoint = wanted
-        for _ in Self.ephemeralPorts {
-            guard endpoint.port == 0 else { break }
-            nextPort += 1
-            let port = Self.ephemeralPorts.lowerBound + nextPort % Self.ephemeralPorts.count
-            if !bound.contains(where: { $0.local?.port == port }) { endpoint.port = port }
+    func bind(_ socket: Socket, to wanted: Endpoint, at now: Int) -> Int {
+        guard socket.local == nil, wanted.isIPv6 || !socket.isOn(SocketOption.isOnlyIPv6) else { return Errno.invalid }
+        guard wanted.address == 0 || isLocal(wanted) || socket.isOn(SocketOption.bindsFreely) else {
+            return Errno.noAddress
         }
-        guard endpoint.port != 0, !isTaken(endpoint, for: socket) else { return Errno.addressInUse }
-        socket.local = endpoint
-        bound.append(socket)
+        let isTaken = { [ports, links] (port: Int) in
+            let endpoint = Endpoint(address: wanted.address, port: port, isIPv6: wanted.isIPv6)
+            return ports.isTaken(endpoint, for: socket, links.values, at: now)
+        }
+        guard let port = wanted.port == 0 ? ports.freePort(unless: isTaken) : isTaken(wanted.port) ? nil : wanted.port
+        else { return Errno.addressInUse }
+        ports.add(socket, at: Endpoint(address: wanted.address, port: port, isIPv6: wanted.isIPv6))
         return 0
     }
 
-    private func isTaken(_ endpoint: Endpoint, for socket: Socket) -> Bool {
-        bound.contains { other in
-            guard other !== socket, other.isStream == socket.isStream, let local = other.local,
-                local.port == endpoint.port,
-                local.address == endpoint.address || local.address == 0 || endpoint.address == 0
-            else { return false }
-            func bothSet(_ option: Int) -> Bool { other.number(of: option) != 0 && socket.number(of: option) != 0 }
-            return !bothSet(SocketOption.reusePort) && !(bothSet(SocketOption.reuseAddress) && other.backlog == nil)
-        }
-    }
-
-    func listen(_ socket: Socket) -> Int {
+    func listen(_ socket: Socket, backlog: Int, at now: Int) -> Int {
         guard socket.isStream else { return Errno.notSupported }
         guard socket.remote == nil else { return Errno.invalid }
-        if socket.local == nil { _ = bind(socket, to: Endpoint(address: 0, port: 0)) }
-        guard let local = socket.local, !isTaken(local, for: socket) else { return Errno.addressInUse }
+        if socket.local == nil { _ = bind(socket, to: socket.anyAddress, at: now) }
+        guard let local = socket.local,
+            socket.backlog != nil || !ports.isTaken(local, for: socket, links.values, at: now)
+        else { return Errno.addressInUse }
         socket.backlog = socket.backlog ?? []
+        socket.backlogSize = backlog < 0 ? Socket.backlogLimit : min(backlog, Socket.backlogLimit)
         return 0
     }
 
     /// Returns the endpoints of a socket's packets to a destination, and gives the socket a port if it has none.
-    private func route(from socket: Socket, to destination: Endpoint) -> (source: Endpoint, destination: Endpoint)? {
-        if socket.local == nil { _ = bind(socket, to: Endpoint(address: 0, port: 0)) }
+    private func route(from socket: Socket, to wanted: Endpoint) -> (source: Endpoint, destination: Endpoint)? {
+        // Connections to different peers can share a port, so one in `TIME_WAIT` is no obstacle.
+        if socket.local == nil, let port = ports.freePort(unless: { _ in false }) {
+            ports.add(socket, at: Endpoint(address: 0, port: port, isIPv6: socket.isIPv6))
+        }
+        var destination = wanted
+        if destination.address == 0 { destination.address = HostAddress.loopback }
         guard var source = socket.local else { return nil }
-        let destination =
-            destination.address == 0 ? Endpoint(address: HostAddress.loopback, port: destination.port) : destination
-        if source.address == 0 { source.address = destination.isLoopback ? HostAddress.loopback : address }
-        return source.isLoopback && !isLocal(destination) ? nil : (source, destination)
+        if source.address == 0, socket.use?.covers(destination) == true {
+            (source.address, source.isIPv6) = (destination.isLoopback ? HostAddress.loopback : address, wanted.isIPv6)
+        }
+        let isReachable = isLocal(destination) || !source.isLoopback && HostAddress.isSimulated(destination.address)
+        return isReachable && source.isIPv6 == destination.isIPv6 ? (source, destination) : nil
     }
 
     func connect(_ socket: Socket, _ descriptor: Descriptor, to endpoint: Endpoint, at now: Int) -> Int {
         guard socket.backlog == nil, socket.end != nil else { return Errno.invalid }
-        guard let (source, destination) = route(from: socket, to: endpoint),
-            isLocal(destination) || HostAddress.isSimulated(destination.address)
-        else { return Errno.noNetwork }
+        guard let (source, destination) = route(from: socket, to: endpoint) else { return Errno.noNetwork }
         // A Unix socket is writable while at most a quarter of its buffer is in use.
         socket.filler = descriptor.send([UInt8](zeros: descriptor.option(SocketOption.sendBuffer).field(at: 0) / 4 + 1))
         connectionCount += 1
-        let link = Link(
-            TCPConnection(
-                from: source, to: destination, number: connectionCount, isAccepting: false,
-                receiveBufferSize: socket.bufferSize(SocketOption.receiveBuffer), at: now))
-        links.append(link)
-        attach(link, to: socket, at: now)
+        attach(
+            addLink(from: source, to: destination, number: connectionCount, for: socket, at: now), to: socket, at: now)
         return 0
     }
 
-    func accept(_ socket: Socket, from listener: Socket, at now: Int) {
+    private func addLink(from local: Endpoint, to remote: Endpoint, number: Int, for owner: Socket, at now: Int) -> Link
+    {
+        let tcp = TCPConnection(
+            from: local, to: remote, number: number, isAccepting: owner.backlog != nil,
+            receiveBufferSize: owner.bufferSize(SocketOption.receiveBuffer), at: now)
+        linkCount += 1
+        let link = Link(tcp, number: linkCount, for: owner)
+        links[link.key] = link
+        return link
+    }
+
+    /// - Parameter descriptor: The program's end of the listener.
+    func accept(_ socket: Socket, from listener: Socket, _ descriptor: Descriptor, at now: Int) {
         guard let link = listener.backlog?.removeFirst() else { return }
+        if listener.announcedCount > listener.backlog?.count ?? 0 {
+            descriptor.receive(count: 1)
+            listener.announcedCount -= 1
+        }
         socket.options = listener.options
         attach(link, to: socket, at: now)
     }
@@ -115,21 +130,33 @@ final class Network {
         service(socket, at: now)
     }
 
+    func applyOptions(of socket: Socket) {
+        socket.applyOptions()
+        if let link = socket.link { schedule(link) }
+    }
+
     func connectDatagrams(_ socket: Socket, to endpoint: Endpoint?) -> Int {
         socket.remote = nil
+        socket.local = socket.boundAddress.take() ?? socket.local
         guard let endpoint else { return 0 }
         guard let (source, destination) = route(from: socket, to: endpoint) else { return Errno.noNetwork }
-        (socket.local, socket.remote) = (source, destination)
+        (socket.boundAddress, socket.local, socket.remote) = (socket.local, source, destination)
         return 0
     }
 
-    func send(_ payload: Bytes, from socket: Socket, to endpoint: Endpoint, at now: Int) -> Int {
-        guard let (source, destination) = route(from: socket, to: endpoint),
-            isLocal(destination) || HostAddress.isSimulated(destination.address)
-        else { return Errno.noNetwork }
-        send(Packet(kind: .datagram, source: source, destination: destination, payload: payload))
+    /// Returns whether there is a route.
+    func send(_ payload: Bytes, from socket: Socket, _ header: Socket.DatagramHeader, at now: Int) -> Bool {
+        guard let (usual, destination) = route(from: socket, to: header.destination) else { return false }
+        var source = usual
+        if header.source.address == address || header.source.isLoopback && isLocal(destination) {
+            source.address = header.source.address
+        }
+        var packet = Packet(kind: .datagram, source: source, destination: destination, payload: payload)
+        packet.hopLimit = UInt8(truncatingIfNeeded: header.hopLimit)
+        packet.service = UInt8(truncatingIfNeeded: header.service)
+        send(packet)
         deliverLooped(at: now)
-        return payload.count
+        return true
     }
 
     /// Reacts to whatever a program has done with its end of a socket.
@@ -148,7 +175,7 @@ final class Network {
             update(link, at: now)
         }
         (socket.end, socket.link) = (nil, nil)
-        bound.removeAll { $0 === socket }
+        ports.remove(socket)
     }
 
     // MARK: Packets
@@ -166,65 +193,74 @@ final class Network {
         while !looped.isEmpty { deliver(looped.removeFirst(), at: now) }
     }
 
-    /// The sockets that take packets for an endpoint.
-    private func sockets(at endpoint: Endpoint) -> [Socket] {
-        bound.filter { $0.local == endpoint } + bound.filter { $0.local == Endpoint(address: 0, port: endpoint.port) }
-    }
-
     private func deliver(_ packet: Packet, at now: Int) {
         guard packet.kind != .datagram, packet.kind != .unreachable else { return deliverDatagram(packet) }
-        let listeners = { self.sockets(at: packet.destination).filter { $0.backlog != nil } }
-        let header = packet.reply(.ack)
-        if let link = links.first(where: { $0.tcp.header.connection == header.connection && $0.tcp.header == header }) {
+        if let link = links[Link.Key(local: packet.destination, remote: packet.source, connection: packet.connection)] {
             let wasAccepting = link.tcp.state == .accepting
+            // Linux ignores the end of a handshake too while the backlog is full, and so repeats its answer.
+            if wasAccepting, packet.kind != .reset, listener(for: packet)?.isBacklogFull == true { return }
             if faults.breaksConnection(of: packet) { link.tcp.abort(at: now) }
             link.tcp.receive(packet, at: now)
-            if wasAccepting, link.tcp.state == .established { enqueue(link, at: listeners(), now) }
+            if wasAccepting, link.tcp.state == .established { enqueue(link, at: listener(for: packet), now) }
             update(link, at: now)
-        } else if packet.kind == .syn, let listener = listeners().first {
-            let link = Link(
-                TCPConnection(
-                    from: packet.destination, to: packet.source, number: packet.connection, isAccepting: true,
-                    receiveBufferSize: listener.bufferSize(SocketOption.receiveBuffer), at: now))
-            links.append(link)
+        } else if packet.kind == .syn, let listener = listener(for: packet) {
+            guard !listener.isBacklogFull else { return }
+            let link = addLink(
+                from: packet.destination, to: packet.source, number: packet.connection, for: listener, at: now)
             update(link, at: now)
         } else if packet.kind != .reset {
             send(packet.reply(.reset))
         }
     }
 
-    private func enqueue(_ link: Link, at listeners: [Socket], _ now: Int) {
-        // Listeners that share a port get a share of the connections.
+    /// Listeners that share a port get a share of the connections.
+    private func listener(for packet: Packet) -> Socket? {
+        let listeners = ports.sockets(at: packet.destination).filter { $0.backlog != nil }
         let equals = listeners.filter { $0.local == listeners[0].local }
-        guard !equals.isEmpty else { return link.tcp.abort(at: now) }
-        let listener = equals[link.tcp.header.destination.port % equals.count]
-        guard listener.end?.send([0]) == 1 else { return link.tcp.abort(at: now) }
+        return equals.isEmpty ? nil : equals[packet.source.port % equals.count]
+    }
+
+    private func enqueue(_ link: Link, at listener: Socket?, _ now: Int) {
+        guard let listener, let result = listener.end?.send([0]), result == 1 || result == Errno.again else {
+            return link.tcp.abort(at: now)
+        }
+        if result == 1 { listener.announcedCount += 1 }
         listener.backlog?.append(link)
     }
 
     private func deliverDatagram(_ packet: Packet) {
         let isRefusal = packet.kind == .unreachable
-        let socket = sockets(at: packet.destination).first {
-            !$0.isStream && ($0.remote == packet.source || $0.remote == nil && !isRefusal)
+        let sockets = ports.sockets(at: packet.destination).filter { !$0.isStream }
+        let connected = sockets.first { $0.remote == packet.source }
+        guard !isRefusal else { return connected?.noteRefusal() ?? () }
+        let open = sockets.filter { $0.remote == nil }
+        let sharing = open.filter { $0.local == open[0].local && $0.isOn(SocketOption.reusePort) }
+        guard let socket = connected ?? (sharing.isEmpty ? open.first : sharing[packet.source.port % sharing.count])
+        else {
+            return send(packet.reply(.unreachable))
         }
-        guard let socket else { return isRefusal ? () : send(packet.reply(.unreachable)) }
-        // A full buffer drops the datagram.
-        if socket.end?.send(packet.payload.storage) ?? -1 >= 0 {
-            socket.senders.append(isRefusal ? nil : packet.source)
-        }
+        let header = Socket.DatagramHeader(
+            source: packet.source, destination: packet.destination, hopLimit: Int(packet.hopLimit),
+            service: Int(packet.service))
+        socket.deliver(packet.payload.storage, header)
     }
 
     // MARK: Connections
 
-    var nextDeadline: Int { links.reduce(.max) { min($0, $1.deadline) } }
+    var nextDeadline: Int { deadlines.next() }
 
-    func fireTimers(at now: Int) {
-        for link in links where link.deadline <= now {
+    /// Returns whether any was due.
+    func fireTimers(at now: Int) -> Bool {
+        guard nextDeadline <= now else { return false }
+        while let link = deadlines.takeDue(at: now) {
             link.tcp.expire(at: now)
             update(link, at: now)
         }
         deliverLooped(at: now)
+        return true
     }
+
+    private func schedule(_ link: Link) { deadlines.set(link.deadline == .max ? nil : .time(link.deadline), of: link) }
 
     /// Moves bytes between a connection and its socket, and sends its packets.
     private func update(_ link: Link, at now: Int) {
@@ -233,10 +269,12 @@ final class Network {
         link.tcp.transmit(at: now)
         for packet in link.tcp.packets { send(packet) }
         link.tcp.packets = []
-        guard link.tcp.state == .closed else { return }
+        if link.tcp.isClosing, link.heldUntil == .max { link.heldUntil = now + PortTable.lingeringTime }
+        guard link.tcp.state == .closed else { return schedule(link) }
         // A closed connection has no timer, so the pieces that it holds back are due.
         guard link.nextPieceTime == .max else { return update(link, at: now) }
-        links.removeAll { $0 === link }
+        deadlines.set(nil, of: link)
+        if links.removeValue(forKey: link.key) != nil, link.tcp.mustLinger { ports.linger(link, at: now) }
         guard let socket = link.socket, link.tcp.inbound.isEmpty else { return }
         (socket.error, socket.wasReset, link.socket) = (link.tcp.error, link.tcp.error != nil, nil)
         if socket.filler > 0 { socket.remote = nil }
@@ -252,7 +290,7 @@ final class Network {
             end.receive(count: socket.filler)
             socket.filler = 0
         }
-        while link.tcp.room > 0 {
+        while link.tcp.room > 0, socket.mayHaveOutput {
             let wanted = min(link.tcp.room, 1 << 16)
             let (count, bytes) = end.receive(count: wanted)
             link.tcp.write(bytes)
@@ -261,7 +299,7 @@ final class Network {
                 link.tcp.abort(at: now)
             }
             if count == 0 { link.tcp.close() }
-            if count < 0 { break }
+            socket.mayHaveOutput = count == wanted || count > 0 && socket.hasEndedOutput
         }
         while !link.tcp.inbound.isEmpty {
             guard link.nextPieceTime == .max else { return }
@@ -270,13 +308,13 @@ final class Network {
             let length = link.tcp.state == .closed ? available : faults.socketCount(of: available)
             if length < available { link.nextPieceTime = now + TransferFaultInjector.pieceDelay }
             let count = end.send(link.tcp.inbound, count: length)
-            guard count != Errno.again else { return }
+            guard count != Errno.again else { return socket.watchReads() }
             guard count > 0 || socket.isReadShut else { return link.tcp.abort(at: now) }
             link.tcp.inbound.removeFirst(count > 0 ? count : link.tcp.inbound.count)
         }
         if link.tcp.hasPeerClosed, !link.hasDeliveredEnd {
             link.hasDeliveredEnd = true
-            system(.shutdown, end, 1)
+            system(.shutdown, end, Shutdown.writing)
         }
     }
 }

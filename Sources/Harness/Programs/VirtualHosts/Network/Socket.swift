@@ -1,14 +1,42 @@
 /// A TCP or UDP socket of a program.
 final class Socket: VirtualFile {
+    /// What a datagram carries besides its payload.
+    struct DatagramHeader {
+        /// In a send, the address 0 leaves the choice to the host.
+        var source: Endpoint
+        var destination: Endpoint
+        var hopLimit: Int
+        var service: Int
+    }
+
+    /// The defaults of Linux: the size of a buffer and the most that a program may ask for, the longest backlog, and
+    /// the hops that a packet may take.
+    private static let defaultBufferSize: Int = 212_992
+    static let backlogLimit: Int = 4_096
+    private static let defaultHopLimit: Int = 64
+    /// The least size of a buffer, and about what a datagram takes of it besides its payload.
+    private static let smallestBufferSize: Int = 2_304, datagramOverhead: Int = 768
+
     let isStream: Bool
+    /// Whether it was made for IPv6; it may still talk IPv4.
+    let isIPv6: Bool
     var local: Endpoint?
     var remote: Endpoint?
+    /// What ``local`` was before a socket of UDP was connected.
+    var boundAddress: Endpoint?
     var options: [Int: [UInt8]] = [:]
-    /// The connections that wait for `accept`, each with a byte in the pair; `nil` unless the socket listens.
+    /// The connections that wait for `accept`; `nil` unless the socket listens.
     var backlog: [Link]?
+    /// The argument of `listen`; Linux queues one more.
+    var backlogSize: Int = 0
+    /// The bytes in the pair that announce those connections, each with an edge for `epoll`, as far as they fit.
+    var announcedCount: Int = 0
     var link: Link?
-    /// The sender of each datagram in the pair; `nil` stands for a report that a datagram was refused.
-    var senders: [Endpoint?] = []
+    /// The header of each datagram in the pair.
+    private(set) var arrivals: [DatagramHeader] = []
+    /// Whether the pair begins with an empty message, which wakes the program for a refusal.
+    private var announcesRefusal: Bool = false
+    private var queuedSize: Int = 0
     /// The bytes in the pair that keep the program's end from being writable until it is connected.
     var filler: Int = 0
     var error: Int?
@@ -16,15 +44,80 @@ final class Socket: VirtualFile {
     var isReadShut: Bool = false
     var isConnectionUnconfirmed: Bool = false
 
-    init(isStream: Bool) { self.isStream = isStream }
+    init(isStream: Bool, isIPv6: Bool) { (self.isStream, self.isIPv6) = (isStream, isIPv6) }
 
     override var pairType: Int { isStream ? SocketKind.stream : SocketKind.packets }
 
     var isConnecting: Bool { link?.tcp.state == .connecting }
 
+    var isBacklogFull: Bool { backlog?.count ?? 0 > backlogSize }
+    /// The address of a socket that is not bound.
+    var anyAddress: Endpoint { Endpoint(address: 0, port: 0, isIPv6: isIPv6) }
+    var use: PortUse? { local.map(use(of:)) }
+
+    func use(of endpoint: Endpoint) -> PortUse {
+        PortUse(
+            local: endpoint, isStream: isStream, isListening: backlog != nil, isOnlyIPv6: isOn(SocketOption.isOnlyIPv6),
+            reusesAddress: isOn(SocketOption.reuseAddress), reusesPort: isOn(SocketOption.reusePort))
+    }
+
     func takeError() -> Int? { error.take() }
 
+    // MARK: Datagrams
+
+    func header(to destination: Endpoint) -> DatagramHeader {
+        let (hops, service) =
+            destination.isIPv6
+            ? (SocketOption.unicastHops, SocketOption.trafficClass) : (SocketOption.timeToLive, SocketOption.service)
+        return DatagramHeader(
+            source: anyAddress, destination: destination, hopLimit: number(of: hops), service: number(of: service))
+    }
+
+    /// Queues a datagram, unless the buffer is full.
+    func deliver(_ payload: [UInt8], _ header: DatagramHeader) {
+        guard queuedSize < number(of: SocketOption.receiveBuffer), end?.send(payload) ?? -1 >= 0 else { return }
+        arrivals.append(header)
+        queuedSize += payload.count + Self.datagramOverhead
+    }
+
+    /// Notes that nothing listens where it has sent a datagram.
+    func noteRefusal() {
+        error = Errno.refused
+        if arrivals.isEmpty, !announcesRefusal { announcesRefusal = end?.send([]) == 0 }
+    }
+
+    /// Returns that error to the first call that asks.
+    func takeRefusal(_ descriptor: Descriptor) -> Int? {
+        if announcesRefusal { descriptor.receive(count: 1) }
+        announcesRefusal = false
+        return takeError()
+    }
+
+    func didRead(count: Int) {
+        arrivals.removeFirst()
+        queuedSize -= count + Self.datagramOverhead
+    }
+
+    // MARK: Options
+
+    func isOn(_ option: Int) -> Bool { options[option].map { $0.field(at: 0, size: 4) != 0 } ?? false }
     func number(of option: Int) -> Int { value(of: option).field(at: 0, size: 4) }
+
+    func set(_ option: Int, to value: [UInt8]) {
+        let number: Int = value.field(at: 0, size: 4)
+        switch option {
+        case SocketOption.sendBuffer, SocketOption.receiveBuffer:
+            // Linux doubles the size for its own bookkeeping.
+            let size: Int = max(2 * min(number, Self.defaultBufferSize), Self.smallestBufferSize)
+            options[option] = [UInt8](size, size: 4)
+            if !isStream, option == SocketOption.receiveBuffer, size > Self.defaultBufferSize {
+                end?.setOption(SocketOption.sendBuffer, size / 2)
+            }
+        case SocketOption.unicastHops, SocketOption.timeToLive, SocketOption.trafficClass:
+            options[option] = number.int32 == -1 ? nil : [UInt8](number, size: 4)
+        case _: options[option] = value
+        }
+    }
 
     /// Returns what `getsockopt` does: what was set, or Linux's default.
     func value(of option: Int) -> [UInt8] {
@@ -33,10 +126,13 @@ final class Socket: VirtualFile {
         switch option {
         case SocketOption.error: number = -(takeError() ?? 0)
         case SocketOption.type: number = isStream ? SocketKind.stream : SocketKind.datagram
-        case SocketOption.domain: number = SocketKind.internet
-        case SocketOption.protocolNumber: number = isStream ? 6 : 17
+        case SocketOption.domain: number = isIPv6 ? SocketKind.internet6 : SocketKind.internet
+        case SocketOption.protocolNumber: number = isStream ? SocketKind.tcp : SocketKind.udp
         case SocketOption.isListening: number = backlog == nil ? 0 : 1
-        case SocketOption.sendBuffer, SocketOption.receiveBuffer: number = 212_992
+        case SocketOption.sendBuffer, SocketOption.receiveBuffer: number = Self.defaultBufferSize
+        case SocketOption.timeToLive, SocketOption.unicastHops: number = Self.defaultHopLimit
+        case SocketOption.packetSize, SocketOption.packetSize6: number = 1_500
+        case SocketOption.receiveMinimum: number = 1
         case SocketOption.segmentSize: number = 1_448
         case SocketOption.keepIdle: number = 7_200
         case SocketOption.keepInterval: number = 75
@@ -44,8 +140,8 @@ final class Socket: VirtualFile {
         case SocketOption.linger: return [UInt8](zeros: 8)
         case SocketOption.ipOptions: return []
         case SocketOption.information:
-            let (established, closed, listening): (UInt8, UInt8, UInt8) = (1, 7, 10)
-            return [backlog != nil ? listening : link == nil ? closed : established] + [UInt8](zeros: 231)
+            let state: ListedState = backlog != nil ? .listening : link.map { ListedState(of: $0.tcp) } ?? .closed
+            return [UInt8(state == .timeWait ? ListedState.closed.rawValue : state.rawValue)] + [UInt8](zeros: 231)
         case _: number = 0
         }
         return [UInt8](number, size: 4)
@@ -54,9 +150,10 @@ final class Socket: VirtualFile {
     /// Whether closing the socket resets its connection.
     var resetsOnClose: Bool { number(of: SocketOption.linger) != 0 && value(of: SocketOption.linger).field(at: 4) == 0 }
 
-    /// The size that the program has set for a buffer of its connection, which Linux doubles.
+    /// The size that the program has set for a buffer of its connection.
     func bufferSize(_ option: Int) -> Int {
-        min(max(2 * number(of: option), TCPConnection.bufferSizes.lowerBound), TCPConnection.bufferSizes.upperBound)
+        let sizes: ClosedRange<Int> = TCPConnection.bufferSizes
+        return min(max(options[option]?.field(at: 0, size: 4) ?? .max, sizes.lowerBound), sizes.upperBound)
     }
 
     /// The pair holds bytes too, so the end that writes them must take fewer when the program asks for a small buffer.
@@ -67,9 +164,12 @@ final class Socket: VirtualFile {
 
     func applyOptions() {
         guard let link else { return }
+        link.use = use(of: link.tcp.header.source)
         link.tcp.sendBufferSize = bufferSize(SocketOption.sendBuffer)
         link.tcp.receiveBufferSize = bufferSize(SocketOption.receiveBuffer)
         shrinkBuffer(SocketOption.receiveBuffer, of: end)
+        let timeout = number(of: SocketOption.userTimeout)
+        link.tcp.userTimeout = timeout == 0 ? nil : timeout * Time.millisecond
         // Probes within a host cannot fail, and would only keep a deadlock from being noticed.
         guard link.tcp.header.source.address != link.tcp.header.destination.address else { return }
         let keepAlive = TCPConnection.KeepAlive(
@@ -77,20 +177,5 @@ final class Socket: VirtualFile {
             interval: max(number(of: SocketOption.keepInterval), 1) * Time.second,
             count: number(of: SocketOption.keepCount))
         link.tcp.keepAlive = number(of: SocketOption.keepAlive) == 0 ? nil : keepAlive
-        let timeout = number(of: SocketOption.userTimeout)
-        link.tcp.userTimeout = timeout == 0 ? nil : timeout * Time.millisecond
     }
-}
-
-/// A connection, which exists before a program accepts it and after the program has closed it.
-final class Link {
-    var tcp: TCPConnection
-    weak var socket: Socket?
-    var hasDeliveredEnd: Bool = false
-    /// When the socket gets more of the bytes that have arrived, if a short read holds them back.
-    var nextPieceTime: Int = .max
-
-    init(_ tcp: TCPConnection) { self.tcp = tcp }
-
-    var deadline: Int { min(tcp.deadline, nextPieceTime) }
 }

@@ -3,7 +3,7 @@ import MeshCore
 /// One end of a TCP connection, as a value without I/O.
 ///
 /// It has what programs can notice: the handshake, retransmission with Linux's timeouts, flow control, keepalive and
-/// resets. It has no congestion control, and no state `TIME_WAIT`.
+/// resets. It has no congestion control.
 package struct TCPConnection {
     package enum State {
         case connecting, accepting, established, closed
@@ -36,6 +36,9 @@ package struct TCPConnection {
     package var inbound: [UInt8] = []
     package private(set) var isClosing: Bool = false
     package private(set) var hasPeerClosed: Bool = false
+    /// Whether it has sent its end before it got the peer's, and has seen both through: then `TIME_WAIT` follows.
+    package private(set) var mustLinger: Bool = false
+    private var hasClosedFirst: Bool = false
     var keepAlive: KeepAlive?
     /// For how long data may stay unacknowledged, if the program has set that.
     var userTimeout: Int?
@@ -80,6 +83,8 @@ package struct TCPConnection {
     /// How many more bytes ``write(_:)`` takes.
     package var room: Int { state == .established && !isClosing ? max(sendBufferSize - outbound.count, 0) : 0 }
 
+    var unacknowledgedCount: Int { outbound.count }
+
     package mutating func write(_ bytes: [UInt8]) { outbound += bytes }
     package mutating func close() { isClosing = true }
 
@@ -115,8 +120,8 @@ package struct TCPConnection {
         }
         windowEnd = max(windowEnd, packet.acknowledged + packet.window)
         if packet.acknowledged > acknowledged { advance(to: packet.acknowledged, at: now) }
-        // A peer that answers while its window is closed is alive.
-        if sent == acknowledged { (retries, waitingSince) = (min(retries, Self.retryLimits.opening), now) }
+        // A peer that answers while its window is closed is alive, although a user's timeout still ends the wait.
+        if sent == acknowledged { retries = min(retries, Self.retryLimits.opening) }
         if packet.kind == .data || packet.kind == .fin { accept(packet, at: now) }
     }
 
@@ -161,14 +166,16 @@ package struct TCPConnection {
             if sent == acknowledged { (retransmitAt, retries) = (nil, 0) }
             send(isLast ? .fin : .data, at: sent, count: count)
             (sent, hasSentEnd) = (sent + count + (isLast ? 1 : 0), isLast)
-            timed = timed ?? (sent, now)
+            (timed, hasClosedFirst) = (timed ?? (sent, now), isLast && !hasPeerClosed)
         }
         if retransmitAt == nil, sent > acknowledged || !outbound.isEmpty {
             (retransmitAt, waitingSince) = (now + timeout, now)
         }
         let hasOpened = received + receiveBufferSize - inbound.count - announcedWindowEnd >= receiveBufferSize / 2
         if hasOpened || acknowledgeAt ?? .max <= now { send(.ack) }
-        if hasSentEnd, acknowledged == sent, hasPeerClosed { end(nil) }
+        guard hasSentEnd, acknowledged == sent, hasPeerClosed else { return }
+        mustLinger = hasClosedFirst
+        end(nil)
     }
 
     private var hasSentEnd: Bool = false
@@ -210,7 +217,8 @@ package struct TCPConnection {
     package mutating func expire(at now: Int) {
         if giveUpTime ?? .max <= now { return end(Errno.timedOut) }
         if probeTime ?? .max <= now {
-            guard probes < keepAlive?.count ?? 0 else { return end(Errno.timedOut) }
+            let isOver = userTimeout.map { probes > 0 && now >= lastHeard + $0 } ?? (probes >= keepAlive?.count ?? 0)
+            guard !isOver else { return end(Errno.timedOut) }
             probes += 1
             send(.probe)
         }

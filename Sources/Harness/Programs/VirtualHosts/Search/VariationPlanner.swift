@@ -6,6 +6,8 @@ package struct VariationPlanner: Sendable {
     package var processorCount: Int?
     package var date: Int?
     package var preemptions: [Preemption]?
+    /// The earliest date of a range; on a real machine, no file is from the future.
+    package var earliestDate: Int = Variation().date
     /// The most nanoseconds by which the threads of one run are late in total.
     package var delayLimit: Int = 2 * Time.second
 
@@ -49,9 +51,10 @@ package struct VariationPlanner: Sendable {
         return true
     }
 
-    /// - Parameter index: The position of the seed in its range; the first runs as it would alone.
+    /// - Parameter index: The position of the seed in its range; the first varies nothing.
     package func plan(seed: UInt64, index: UInt64) -> (variation: Variation, takesSamples: Bool) {
         var (random, variation) = (RandomStream(seed: seed, purpose: 7), Variation())
+        variation.date = earliestDate
         if index > 0 { variation.processorCount = random.element(of: [1, 2, 2, 4, 4, 8]) }
         let takesSamples: Bool = mayPreempt && (index < 3 || index % Self.samplingPeriod == 0)
         if mayPreempt, !takesSamples, !profiles.isEmpty {
@@ -60,7 +63,7 @@ package struct VariationPlanner: Sendable {
         }
         if index > 0, random.number(below: 2) == 0 {
             let delays: Int = variation.preemptions.map { $0.delay ?? 0 }.max() ?? 0
-            variation.date = Self.date(&random, lasting: (profiles.last?.duration ?? 0) + delays)
+            variation.date = randomDate(&random, lasting: (profiles.last?.duration ?? 0) + delays)
         }
         variation.processorCount = processorCount ?? variation.processorCount
         variation.date = date ?? variation.date
@@ -68,9 +71,9 @@ package struct VariationPlanner: Sendable {
         return (variation, takesSamples)
     }
 
-    /// Any time from 2021 to 2030; a second, an hour, a day, a month or a year in UTC often ends during the run.
-    private static func date(_ random: inout RandomStream, lasting duration: Int) -> Int {
-        let (year, day) = (2021 + random.number(below: 10), 86_400)
+    /// Any time in four years; a second, an hour, a day, a month or a year in UTC often ends during the run.
+    private func randomDate(_ random: inout RandomStream, lasting duration: Int) -> Int {
+        let (year, day) = (2021 + random.number(below: 4), 86_400)
         let lengths: [Int] = [31, year % 4 == 0 ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
         let yearStart: Int = ((year - 1970) * 365 + (year - 1969) / 4) * day
         let any: Int = random.number(below: lengths.reduce(0, +) * day)
@@ -78,7 +81,10 @@ package struct VariationPlanner: Sendable {
         let end: Int = random.element(of: [any, any, any / 3_600 * 3_600, any / day * day, monthEnd, monthEnd])
         let longest: Int = random.number(below: 3) == 0 ? day * Time.second : min(duration, day * Time.second)
         let lead: Int = 1 + random.number(below: longest / Time.microsecond)
-        return (yearStart + end) * Time.second - lead * Time.microsecond
+        var date: Int = (yearStart + end) * Time.second - lead * Time.microsecond
+        // The calendar repeats after a leap year.
+        while date < earliestDate { date += (4 * 365 + 1) * day * Time.second }
+        return date
     }
 
     private func preemptions(_ profile: Profile, _ random: inout RandomStream) -> [Preemption] {

@@ -5,9 +5,9 @@ enum CallFilter {
     /// The calls that neither wait nor reveal time or randomness.
     private static let harmless: [SystemCall] = [
         .close, .lseek, .mprotect, .munmap, .brk, .rt_sigaction, .rt_sigprocmask, .rt_sigreturn, .madvise, .epoll_ctl,
-        .getpid, .gettid, .ioctl, .access, .faccessat, .faccessat2, .readlink, .readlinkat, .mremap, .sigaltstack,
+        .getpid, .gettid, .access, .faccessat, .faccessat2, .mremap, .sigaltstack,
         .rt_sigpending, .dup, .dup2, .dup3, .close_range, .pipe, .pipe2, .socketpair, .eventfd, .eventfd2,
-        .epoll_create, .epoll_create1, .clone, .fork, .vfork, .execve, .execveat, .uname, .getcwd, .chdir, .fchdir,
+        .epoll_create, .epoll_create1, .fork, .vfork, .uname, .getcwd, .chdir, .fchdir,
         .umask, .chmod, .fchmod, .fchmodat, .fchmodat2, .chown, .fchown, .lchown, .fchownat, .getuid, .geteuid, .getgid,
         .getegid, .getresuid, .getresgid, .getgroups, .setuid, .setgid, .setreuid, .setregid, .setresuid, .setresgid,
         .setgroups, .setfsuid, .setfsgid, .capget, .capset, .getppid, .getpgrp, .getpgid, .getsid, .setpgid, .setsid,
@@ -18,17 +18,17 @@ enum CallFilter {
         .pkey_mprotect, .memfd_create, .shmget, .shmat, .shmdt, .shmctl, .semget, .semctl, .msgget, .msgctl,
         .readahead, .sync_file_range, .getxattr, .lgetxattr, .fgetxattr, .listxattr, .llistxattr,
         .flistxattr, .setxattr, .lsetxattr, .fsetxattr, .removexattr, .lremovexattr, .fremovexattr, .inotify_init,
-        .inotify_init1, .inotify_add_watch, .inotify_rm_watch, .personality, .seccomp, .exit_group,
+        .inotify_init1, .inotify_add_watch, .inotify_rm_watch, .personality, .seccomp, .pidfd_open,
     ]
 
-    /// The harmless calls that a disk must know of; their stops take no virtual time, and let no other thread run.
+    /// The harmless calls that a disk must know of; see ``Tracer/observe(_:_:)``.
     static let observed: [SystemCall] = [
         .mprotect, .pkey_mprotect, .chmod, .fchmod, .fchmodat, .fchmodat2, .sync_file_range,
     ]
 
     /// The calls that older kernels lack, and that programs therefore replace by others.
     private static let missing: [SystemCall] = [
-        .rseq, .clone3, .io_uring_setup, .io_setup, .splice, .tee, .vmsplice, .copy_file_range, .pidfd_open, .openat2,
+        .rseq, .clone3, .io_uring_setup, .io_setup, .tee, .vmsplice, .openat2,
         .futex_waitv, .perf_event_open, .userfaultfd,
     ]
 
@@ -41,22 +41,24 @@ enum CallFilter {
 
     /// The instructions, in classic BPF.
     static func program(hasDisk: Bool) -> [Int] {
-        let (x86, sharedMapping, anonymousMapping) = (0xc000_003e, 1, 0x20)
-        let (waitForLock, waitForFileLock) = (7, 38)
-        var code = [load(4), skip(ifEqual: x86, 1, else: 0), finish(stop), load(0)]
+        let (x86, callField, architectureField) = (0xc000_003e, 0, 4)
+        var code = [load(architectureField), skip(ifEqual: x86, 1, else: 0), finish(stop), load(callField)]
         for call in frequent { code += rule(call, [finish(stop)]) }
         code += rule(
             .mmap,
-            [load(argument: 3), skip(ifAny: anonymousMapping, 2, else: 0), skip(ifAny: sharedMapping, 0, else: 1)]
-                + [finish(stop), finish(allow)])
-        code += rule(
-            .fcntl,
-            [load(argument: 1), skip(ifEqual: waitForLock, 1, else: 0), skip(ifEqual: waitForFileLock, 0, else: 1)]
-                + [finish(stop), finish(allow)])
-        let writable = 2
-        let stopIfWritable = [load(argument: 2), skip(ifAny: writable, 0, else: 1), finish(stop), finish(allow)]
+            [load(.flags, of: .mmap), skip(ifAny: MemoryFlag.anonymous, 2, else: 0)] + stopIf(any: MemoryFlag.shared))
+        let locks = [FileControl.waitForLock, FileControl.waitForFileLock]
+        code += rule(.fcntl, [load(.operation, of: .fcntl)] + stopIf(oneOf: locks))
+        let questions = InterfaceRequest.addressQueries + [SocketControl.countUnsent]
+        code += rule(.ioctl, [load(.operation, of: .ioctl)] + stopIf(oneOf: questions))
+        code += rule(.clone, [load(.flags, of: .clone)] + stopIf(any: CloneFlag.untraced))
+        // A directory or a mere path is neither a pipe that blocks nor an input that a bundle records.
+        let harmlessOpens = skip(ifAny: OpenFlag.directory | OpenFlag.path, 1, else: 0)
+        code += rule(.openat, [load(.flags, of: .openat), harmlessOpens, finish(stop), finish(allow)])
         for call in observed where hasDisk {
-            code += rule(call, call == .mprotect || call == .pkey_mprotect ? stopIfWritable : [finish(stop)])
+            let isOfMemory = call.position(of: .protection) != nil
+            code += rule(
+                call, isOfMemory ? [load(.protection, of: call)] + stopIf(any: MemoryFlag.writable) : [finish(stop)])
         }
         for call in harmless { code += rule(call, [finish(allow)]) }
         for call in missing { code += rule(call, [finish(refuse)]) }
@@ -68,7 +70,17 @@ enum CallFilter {
     }
 
     private static func load(_ offset: Int) -> Int { 0x20 | offset << 32 }
-    private static func load(argument: Int) -> Int { load(16 + 8 * argument) }
+    private static func load(_ name: Parameter, of call: SystemCall) -> Int {
+        let firstArgument = 16
+        return load(firstArgument + 8 * (call.position(of: name) ?? 0))
+    }
+
+    private static func stopIf(any bits: Int) -> [Int] { [skip(ifAny: bits, 0, else: 1), finish(stop), finish(allow)] }
+
+    private static func stopIf(oneOf values: [Int]) -> [Int] {
+        values.enumerated().map { skip(ifEqual: $1, values.count - $0, else: 0) } + [finish(allow), finish(stop)]
+    }
+
     private static func finish(_ verdict: Int) -> Int { 0x06 | verdict << 32 }
 
     private static func skip(ifEqual value: Int, _ count: Int, else other: Int) -> Int {

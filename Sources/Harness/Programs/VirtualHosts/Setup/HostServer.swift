@@ -44,15 +44,21 @@ package enum HostServer {
         let setParentDeathSignal = 1
         system(.prctl, setParentDeathSignal, Signal.kill)
         system(.close, 3)
-        system(.rt_sigaction, Signal.child, [0, 0, 0, 0], 0, 8)
+        // The kernel need not prepare a signal at each stop.
+        let notAtStops = 1
+        system(.rt_sigaction, Signal.child, [0, notAtStops, 0, 0], 0, 8)
         guard let settings: HostSettings = channel.receive() else { return }
         do throws(SetupError) {
-            try Namespaces.prepare(settings, owner)
-            let tracer = try Tracer(settings)
+            let tracer = try Tracer(settings, owner)
             mesh_catch_alarms()
             tracer.restartTimer()
             channel.send(HostResponse())
-            while let request: HostRequest = channel.receive() { channel.send(tracer.step(request)) }
+            while let request: HostRequest = channel.receive() {
+                if request.actions.contains(.reuseSetup), let folder = channel.receiveDescriptor() {
+                    tracer.preparedDisk = channel.receive().map { PreparedDisk($0, folder: folder) }
+                }
+                channel.send(tracer.step(request))
+            }
         } catch {
             channel.send(HostResponse(events: [.failed(error.text)]))
         }

@@ -14,8 +14,43 @@ struct FunctionTable {
         "_ZNSt", "_ZNKSt", "_ZSt", "_ZNSa", "_ZN9__gnu", "_ZNK9__gnu", "_ZN3std", "_ZN4core", "_ZN5alloc", "_ZN4test",
         "_ZN7getopts", "_ZN9hashbrown", "_ZN5gimli", "__", "_start", "_init", "_fini",
     ]
-    /// A larger file takes longer to read than a test to run.
-    private static let sizeLimit: Int = 1 << 28
+
+    /// The sections of an ELF file.
+    private struct Sections {
+        /// A larger one takes longer to read than a test to run.
+        private static let sizeLimit: Int = 1 << 28
+        private static let headerSize: Int = 64
+
+        let entry: Int
+        private let file: Descriptor
+        private let table: [UInt8]
+        private var names: [UInt8] = []
+
+        init(of file: Descriptor) {
+            let header: [UInt8] = file.read(at: 0, count: Self.headerSize)
+            (self.file, entry) = (file, header.field(at: 24))
+            table = file.read(at: max(header.field(at: 40), 0), count: Self.headerSize * header.field(at: 60, size: 2))
+            names = content(header.field(at: 62, size: 2))
+        }
+
+        private func field(of index: Int, at offset: Int, size: Int = 8) -> Int {
+            table.field(at: index * Self.headerSize + offset, size: size)
+        }
+
+        func index(of name: String) -> Int? {
+            (0..<table.count / Self.headerSize).first {
+                FunctionTable.string(in: names, at: field(of: $0, at: 0, size: 4)) == name
+            }
+        }
+
+        func address(_ index: Int) -> Int { field(of: index, at: 16) }
+        func link(_ index: Int) -> Int { field(of: index, at: 40, size: 4) }
+
+        func content(_ index: Int) -> [UInt8] {
+            let (offset, size) = (field(of: index, at: 24), field(of: index, at: 32))
+            return (0..<Self.sizeLimit).contains(size) ? file.read(at: offset, count: size) : []
+        }
+    }
 
     /// Their addresses in the process, in ascending order.
     private(set) var functions: [Range<Int>] = []
@@ -24,26 +59,23 @@ struct FunctionTable {
 
     /// - Parameter entry: The address at which the process has the file's entry point.
     init(of path: Path, entry: Int) {
-        guard let file = Descriptor(opening: path), case let header = file.read(at: 0, count: 64) else { return }
-        let table: [UInt8] = file.read(at: max(header.field(at: 40), 0), count: 64 * header.field(at: 60, size: 2))
-        func content(_ section: Int) -> [UInt8] {
-            let (offset, size) = (table.field(at: section * 64 + 24), table.field(at: section * 64 + 32))
-            return (0..<Self.sizeLimit).contains(size) ? file.read(at: offset, count: size) : []
+        guard let file = Descriptor(opening: path), case let sections = Sections(of: file) else { return }
+        if let index = sections.index(of: ".gopclntab") {
+            let text: Int? = sections.index(of: ".text").map(sections.address)
+            functions = Self.goFunctions(in: sections.content(index), text: text)
+        } else if let index = sections.index(of: ".symtab") {
+            functions = Self.functions(in: sections.content(index), sections.content(sections.link(index)))
         }
-        let (names, sections) = (content(header.field(at: 62, size: 2)), 0..<table.count / 64)
-        func section(_ name: String) -> Int? {
-            sections.first { Self.string(in: names, at: table.field(at: $0 * 64, size: 4)) == name }
-        }
-        if let index = section(".gopclntab") {
-            functions = Self.goFunctions(
-                in: content(index), text: section(".text").map { table.field(at: $0 * 64 + 16) })
-        } else if let index = section(".symtab") {
-            functions = Self.functions(in: content(index), content(table.field(at: index * 64 + 40, size: 4)))
-        }
-        let shift: Int = entry &- header.field(at: 24)
+        let shift: Int = entry &- sections.entry
         functions = functions.map { $0.lowerBound + shift..<$0.upperBound + shift }.sorted {
             $0.lowerBound < $1.lowerBound
         }
+    }
+
+    /// Whether the name of a symbol that an executable shares with its libraries contains a text.
+    static func imports(_ text: String, in file: Descriptor) -> Bool {
+        let sections: Sections = Sections(of: file)
+        return sections.index(of: ".dynstr").flatMap { sections.content($0).firstRange(of: Array(text.utf8)) } != nil
     }
 
     func contains(_ address: Int) -> Bool {

@@ -44,15 +44,17 @@ extension Tracer {
     private func awaitedThread(of thread: TracedThread) -> (thread: TracedThread, isJoined: Bool)? {
         guard thread.wait != nil, thread.call.number == .futex, thread.call.deadline == nil else { return nil }
         func sibling(_ id: Int) -> TracedThread? { thread.process.threads.first { $0.id == id } }
-        let memory: [UInt8] = thread.read(thread[0], 16)
+        let memory: [UInt8] = thread.read(thread[.word], 16)
         let word: Int = memory.field(at: 0, size: 4)
-        if case .anything? = thread.wait { return sibling(word & 0x3fff_ffff).map { ($0, false) } }
+        if thread.futexOperation == .lock { return sibling(word & FutexFlag.owner).map { ($0, false) } }
         // A mutex with waiters has the word 2, its owner, and its number of users.
-        if word == 2, thread[1] & 127 == 0, memory.field(at: 12, size: 4) > 0 {
+        if word == 2, thread.futexOperation == .wait, memory.field(at: 12, size: 4) > 0 {
             return sibling(memory.field(at: 8, size: 4)).map { ($0, false) }
         }
         // The kernel clears the id in the thread's control block, which is in no private futex.
-        guard !thread[1].has(128), let other = sibling(word), other !== thread else { return nil }
+        guard !thread[.operation].has(FutexFlag.isPrivate), let other = sibling(word), other !== thread else {
+            return nil
+        }
         return (other, true)
     }
 
@@ -75,12 +77,12 @@ extension Tracer {
         let subject: String =
             switch wait {
             case .futex: "for a lock or a condition"
-            case .descriptors, .input: "in \(thread.callText)"
+            case .descriptors, .reading, .input: "in \(thread.callText)"
             case .child, .vfork: "for a child process"
             case .lastExit: "for the other threads to end"
             case .nothing where thread.call.deadline != nil: "for a timer"
             case .nothing, .signal: "for a signal"
-            case .anything, .sync: "in \(thread.callText)"
+            case .anything, .fileLock, .sync: "in \(thread.callText)"
             }
         return "waits \(subject)" + (thread.call.deadline == nil || subject == "for a timer" ? "" : ", with a timeout")
     }

@@ -34,7 +34,10 @@ extension Tracer {
 
     func add(_ preemption: Preemption) {
         preemptions.append(preemption)
-        for process in processes where preemption.concerns(process) { process.plans.append(Plan(preemption)) }
+        // Time slices get a debug register first.
+        for process in processes where preemption.concerns(process) {
+            process.plans.insert(Plan(preemption), at: preemption.delay == nil ? 0 : process.plans.count)
+        }
     }
 
     /// Returns whether the thread is late now.

@@ -30,7 +30,7 @@ extension Tracer {
     }
 
     /// The timer's signal would abort a call that copies a file into an overlay.
-    func withoutTimer(_ work: () -> Bool) -> Bool {
+    func withoutTimer<Result>(_ work: () -> Result) -> Result {
         setTimer(0)
         defer { restartTimer() }
         return work()

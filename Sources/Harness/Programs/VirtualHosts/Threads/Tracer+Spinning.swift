@@ -54,18 +54,19 @@ extension Tracer {
 
     /// Whether anything could end a thread's loop; one that is endless must not pass for a wait.
     private func mayBeReleased(_ thread: TracedThread) -> Bool {
-        thread.process.threads.count > 1 || nextDeadline != nil || threads.contains { $0 !== thread && canRun($0) }
+        thread.process.threads.count > 1 || nextDeadline != nil
+            || queues.unblocked.contains { $0 !== thread && canRun($0) }
     }
 
     /// Whether something else was due if the computation had taken virtual time, and it has not been interrupted.
     private func keepsOthersWaiting(_ thread: TracedThread, for time: Int) -> Bool {
         thread.callsAtInterruption != thread.callCount
-            && (threads.contains { $0 !== thread && canRun($0) } || nextDeadline ?? .max < now + time)
+            && (queues.unblocked.contains { $0 !== thread && canRun($0) } || nextDeadline ?? .max < now + time)
     }
 
     private static var realTime: Int {
-        let (time, monotonic) = (Buffer(count: 16), 1)
-        system(.clock_gettime, monotonic, time)
+        let time: Buffer = Buffer(count: Time.byteCount)
+        system(.clock_gettime, ClockID.monotonic, time)
         return time[0] * Time.second + time[1]
     }
 
@@ -135,7 +136,7 @@ extension Tracer {
     }
 
     private func block(_ thread: TracedThread, in round: [UInt64]) {
-        (thread.call, thread.idleRound, thread.wait) = (PendingCall(number: nil), round, .anything(since: progress))
+        (thread.call, thread.idleRound, thread.wait) = (PendingCall(number: nil), round, .anything)
     }
 
     /// Lets a thread that has blocked in a loop make one more round; with `done`, it has blocked again.
@@ -152,8 +153,16 @@ extension Tracer {
     // MARK: Time slices
 
     private func beginSlices(of thread: TracedThread) -> StepResult {
+        // The lowest address of the outermost function is the same wherever real time has found the thread.
+        var (outermost, count): ((stack: Int, code: Int), Int) = ((thread[.rsp], -thread[.rip]), 0)
+        let result: StepResult = step(thread) { _ in
+            if (thread[.rsp], -thread[.rip]) > outermost { outermost = (thread[.rsp], -thread[.rip]) }
+            count += 1
+            return count < Self.longestRounds.later
+        }
+        if case .stopped = result { return result }
         var slices: Preemption = Preemption(program: thread.process.program, delay: nil)
-        (slices.process, slices.address, slices.hits) = (thread.process.number, thread[.rip], Self.sliceRounds)
+        (slices.process, slices.address, slices.hits) = (thread.process.number, -outermost.code, Self.sliceRounds)
         thread.process.plans.insert(Plan(slices), at: 0)
         events.append(.threads(.loops(slices)))
         reportLeak("computes in a loop until real time ends its turn", by: thread)

@@ -7,6 +7,9 @@ struct ClockPage {
     /// The monotonic clock of a host that has just booted; programs take 0 for a time that was never set.
     private static let bootTime: Int = 10 * Time.second
 
+    /// The words of the second page, which `VDSO.c` reads too.
+    private static let nowWord: Int = 512, limitWord: Int = 513, epochWord: Int = 514, uptimeWord: Int = 515
+
     /// The System V segment, which a program attaches with one call and without a file.
     let segment: Int
     let memory: Buffer
@@ -16,36 +19,41 @@ struct ClockPage {
         memory = Buffer(mapped: try SetupError.check(system(.shmat, segment), "attach shared memory"), count: 8_192)
         mesh_write_vdso(memory.address)
         self.now = now
-        memory[515] = Self.bootTime - now
+        memory[Self.uptimeWord] = Self.bootTime - now
     }
 
     /// The time of the host, which programs advance by reading it.
     var now: Int {
-        get { memory[512] }
-        nonmutating set { memory[512] = newValue }
+        get { memory[Self.nowWord] }
+        nonmutating set { memory[Self.nowWord] = newValue }
     }
 
     /// The time from which a read of the clock stops the program.
     var limit: Int {
-        get { memory[513] }
-        nonmutating set { memory[513] = newValue }
+        get { memory[Self.limitWord] }
+        nonmutating set { memory[Self.limitWord] = newValue }
     }
 
     /// The date at time 0.
     var epoch: Int {
-        get { memory[514] }
-        nonmutating set { memory[514] = newValue }
+        get { memory[Self.epochWord] }
+        nonmutating set { memory[Self.epochWord] = newValue }
     }
 
     var date: Int { now + epoch }
-    var uptime: Int { now + memory[515] }
+    var uptime: Int { now + memory[Self.uptimeWord] }
 
-    static func tellsDate(_ clock: Int) -> Bool { [0, 5, 8, 11].contains(clock) }
-    static func countsProcessorTime(_ clock: Int) -> Bool { clock < 0 || clock == 2 || clock == 3 }
+    static func tellsDate(_ clock: Int) -> Bool {
+        [ClockID.date, ClockID.coarseDate, ClockID.alarmDate, ClockID.atomicDate].contains(clock)
+    }
+
+    static func countsProcessorTime(_ clock: Int) -> Bool {
+        clock < 0 || clock == ClockID.process || clock == ClockID.thread
+    }
 
     /// The deadline at which a clock shows a time.
     func deadline(at time: Int, of clock: Int) -> Deadline {
-        Self.tellsDate(clock) ? .date(time) : .time(time - memory[515])
+        Self.tellsDate(clock) ? .date(time) : .time(time - memory[Self.uptimeWord])
     }
 
     func time(of deadline: Deadline) -> Int {

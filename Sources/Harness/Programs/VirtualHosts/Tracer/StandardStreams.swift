@@ -64,7 +64,7 @@ extension Tracer {
     func provideInput(_ bytes: [UInt8]) {
         streams.pendingInput += bytes
         if bytes.isEmpty { streams.hasInputEnded = true }
-        for thread in threads { if case .input? = thread.wait { thread.wait = nil } }
+        queues.wakeAll(.input)
     }
 
     /// Reads input that the host asks for; no time passes until it arrives.

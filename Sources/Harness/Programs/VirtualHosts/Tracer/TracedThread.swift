@@ -1,64 +1,5 @@
 import MeshCore
 
-/// A process of a host.
-final class TracedProcess {
-    let id: Int
-    /// The `pidfd`, through which the tracer copies the descriptors of the process.
-    let handle: Descriptor?
-    /// The main thread comes first.
-    var threads: [TracedThread] = []
-    var name: String = "sh"
-    /// The number of the command, if the tracer started the process.
-    var command: Int?
-    /// Where the ``ClockPage`` is in its memory.
-    var clockAddress: Int = 0
-    /// The thread that waits until this process calls `exec` or ends.
-    weak var vforkParent: TracedThread?
-    /// Whether `SIGSTOP` has stopped it.
-    var isStopped: Bool = false
-    var processorTime: Int = 0
-    var timerCount: Int = 0
-    /// Its name and number in a ``Preemption``, and how many threads have had a number.
-    var program: String = ""
-    var number: Int = 0
-    var threadCount: Int = 0
-    var plans: [Plan] = []
-    var code: CodeMap = CodeMap()
-    /// While samples are taken: its own functions, and the first byte of each, which a trap may have replaced.
-    var functions: FunctionTable = FunctionTable()
-    var traps: [Int: UInt8] = [:]
-
-    init(id: Int) {
-        self.id = id
-        handle = Descriptor(system(.pidfd_open, id))
-    }
-}
-
-/// What a blocked thread waits for, besides its deadline and signals.
-enum Wait {
-    case nothing
-    case descriptors([(file: Descriptor, events: Int)])
-    case futex(address: Int, bits: Int, isShared: Bool)
-    case child
-    /// Any signal, even a blocked one.
-    case signal
-    /// Whatever another thread may do without a stop, such as releasing a lock; the number is ``Tracer/progress``.
-    case anything(since: Int)
-    case input
-    /// A sync of the disk, after which a write returns `result`.
-    case sync(Int, result: Int)
-    case vfork
-    /// The end of the other threads; a main thread that has exited would take the descriptors of its process along.
-    case lastExit
-
-    var isInterruptible: Bool {
-        switch self {
-        case .nothing, .descriptors, .futex, .child, .signal, .anything, .input: true
-        case .sync, .vfork, .lastExit: false
-        }
-    }
-}
-
 /// A system call of a thread, from its first stop until it has a result.
 struct PendingCall {
     let number: SystemCall?
@@ -85,9 +26,10 @@ struct PendingCall {
 }
 
 /// A thread, which is stopped by `ptrace` whenever the tracer runs.
-final class TracedThread {
+final class TracedThread: Waiter {
     /// The indices of registers in `user_regs_struct`.
     enum Register: Int {
+        case rbx = 5
         case r10 = 7
         case r9, r8, rax, rcx, rdx, rsi, rdi, callNumber, rip, cs
         case rsp = 19
@@ -104,11 +46,31 @@ final class TracedThread {
         }
     }
 
+    /// The sizes of a `user_regs_struct` and of a `ptrace_syscall_info`.
+    static let registersSize: Int = 216
+    private static let callInformationSize: Int = 80
+
     var id: Int
     let process: TracedProcess
+    /// Its position among all threads that the host has started.
+    let serial: Int
     var isAlive: Bool = true
-    /// `nil` while the thread can run.
-    var wait: Wait?
+    /// `nil` while the thread can run; the deadline of its ``call`` must be set before.
+    var wait: Wait? {
+        willSet { queues?.leave(self) }
+        didSet { queues?.enter(self) }
+    }
+    var ticket: Int = 0
+    /// A bit for each processor on which it has asked to run.
+    var affinity: Int = -1
+    /// `nil` once it has ended.
+    private var queues: WaitQueues?
+    /// The helper of a sanitizer that has stopped it.
+    var inspector: TracedProcess?
+    /// Whether what it does next may end the other threads of its process.
+    var mayEndOthers: Bool = false
+    /// The last `wait4` for any child that found none, and the ``Tracer/processChanges`` at that time.
+    var emptyWait: (flags: Int, result: Int, changes: Int)?
     var call: PendingCall = PendingCall(number: nil)
     var hasPendingCall: Bool = false
     /// Whether its next stop repeats ``call``.
@@ -135,11 +97,21 @@ final class TracedThread {
     private(set) var lastRequest: Int = Trace.resume
 
     /// A `user_regs_struct`, and after it a `ptrace_syscall_info`.
-    private let registers: Buffer = Buffer(count: 216 + 80)
+    private let registers: Buffer = Buffer(count: registersSize + callInformationSize)
+    /// The call at which the filter last stopped it, which gives the arguments their names.
+    private(set) var loadedCall: SystemCall?
     /// A bit for each register that the thread does not have yet.
     private var changedRegisters: Int = 0
 
-    init(id: Int, process: TracedProcess) { (self.id, self.process) = (id, process) }
+    init(id: Int, process: TracedProcess, serial: Int, queues: WaitQueues) {
+        (self.id, self.process, self.serial, self.queues) = (id, process, serial, queues)
+        queues.enter(self)
+    }
+
+    func didEnd() {
+        queues.take()?.leave(self)
+        (isAlive, wait) = (false, nil)
+    }
 
     // MARK: Registers
 
@@ -151,13 +123,33 @@ final class TracedThread {
         }
     }
 
-    /// An argument of the present call.
-    subscript(index: Int) -> Int {
-        get { self[Register.argument(index)] }
-        set { self[Register.argument(index)] = newValue }
+    /// An argument of the present call; a variant that lacks it has 0, or the working directory.
+    subscript(name: Parameter) -> Int {
+        get {
+            guard let position = loadedCall?.position(of: name) else {
+                return name == .directory || name == .newDirectory ? OpenFlag.workingDirectory : 0
+            }
+            return self[Register.argument(position)]
+        }
+        set { if let position = loadedCall?.position(of: name) { self[Register.argument(position)] = newValue } }
     }
 
-    var arguments: [Int] { (0..<6).map { self[$0] } }
+    func has(_ name: Parameter) -> Bool { loadedCall?.position(of: name) != nil }
+
+    var arguments: [Int] { (0..<6).map { self[Register.argument($0)] } }
+
+    /// The files that the arguments of the present call name; one that has blocked keeps its file, as in Linux.
+    var file: Descriptor? { call.descriptor ?? descriptor(self[.descriptor]) }
+    var path: Path { resolve(self[.path], in: self[.directory]) }
+    var newPath: Path { resolve(self[.newPath], in: self[.newDirectory]) }
+
+    /// The argument ``Parameter/timeout`` or ``Parameter/milliseconds``; `nil` if it is missing, endless or invalid.
+    var timeout: Int? {
+        if has(.milliseconds) {
+            return self[.milliseconds].int32 < 0 ? nil : self[.milliseconds].int32 * Time.millisecond
+        }
+        return read(self[.timeout], Time.byteCount).time(unit: loadedCall == .select ? Time.microsecond : 1)
+    }
 
     func register(_ position: Int) -> Int { registers[position] }
 
@@ -185,14 +177,14 @@ final class TracedThread {
 
     /// Loads only the registers of a call at which the filter has stopped, which takes half as long.
     func loadCall() {
-        let (start, size) = (27, 80)
-        system(.ptrace, Trace.getCallInformation, id, size, registers.address + 8 * start)
+        let start: Int = Self.registersSize / 8
+        system(.ptrace, Trace.getCallInformation, id, Self.callInformationSize, registers.address + Self.registersSize)
         self[.rip] = registers[start + 1]
         self[.rsp] = registers[start + 2]
         self[.callNumber] = registers[start + 3]
         self[.rax] = Errno.notImplemented
-        for index in 0..<6 { self[index] = registers[start + 4 + index] }
-        changedRegisters = 0
+        for index in 0..<6 { self[Register.argument(index)] = registers[start + 4 + index] }
+        (changedRegisters, loadedCall, mayEndOthers) = (0, SystemCall(rawValue: self[.callNumber]), false)
     }
 
     func resume(_ request: Int) {
@@ -203,6 +195,7 @@ final class TracedThread {
             changedRegisters &= changedRegisters - 1
         }
         system(.ptrace, request, id, 0, signal)
+        if signal != 0 { mayEndOthers = true }
         (signal, lastRequest) = (0, request)
     }
 
@@ -259,7 +252,7 @@ final class TracedThread {
     }
 
     /// The path by which the tracer reaches what the thread names relative to a directory.
-    func resolve(_ address: Int, in directory: Int = OpenFlag.workingDirectory) -> Path {
+    func resolve(_ address: Int, in directory: Int) -> Path {
         let path = readPath(address)
         guard !path.isAbsolute else {
             // These would name the descriptors of the tracer.

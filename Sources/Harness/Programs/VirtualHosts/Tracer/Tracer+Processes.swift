@@ -1,13 +1,12 @@
 /// The life of processes and threads: start, `fork`, `exec` and exit.
 extension Tracer {
-    private static let allChildren: Int = 0x4000_0000
     /// Takes the place of a status if the tracer has stopped the thread.
     static let interruption: Int = -1
 
     /// Starts a shell, whose first call stops for the scheduler.
     func launch(_ number: Int, _ arguments: [String]) {
         guard let descriptors = streams.open(for: number) else { return fail("too many open files") }
-        let strings = [["/bin/sh"] + arguments, settings.environment].map { $0.map { Buffer(Array($0.utf8) + [0]) } }
+        let strings = [mounts.shell + arguments, settings.environment].map { $0.map { Buffer(Array($0.utf8) + [0]) } }
         let lists = strings.map { $0.map(\.address) + [0] }
         let instructions = CallFilter.program(hasDisk: settings.hasDisk)
         let program = Buffer([UInt8](words: instructions))
@@ -15,14 +14,18 @@ extension Tracer {
         let id = system(.fork)
         if id == 0 {
             for (index, descriptor) in descriptors.enumerated() { system(.dup2, descriptor, index) }
-            let (openFiles, noRandomAddresses, noNewPrivileges) = (7, 0x4_0000, 38)
+            let (openFiles, noRandomAddresses, noNewPrivileges, setFilter) = (7, 0x4_0000, 38, 1)
             system(.setrlimit, openFiles, fileLimit)
             system(.setsid)
             system(.personality, noRandomAddresses)
             system(.prctl, noNewPrivileges, 1)
             system(.ptrace, Trace.traceMe)
             system(.kill, system(.getpid), Signal.stop)
-            if system(.seccomp, 1, 0, filter) == 0 { system(.execve, "/bin/sh", lists[0], lists[1]) }
+            // Kernels before 5.16 would otherwise turn on mitigations that slow down every task switch.
+            let allowsSpeculation = 4
+            if system(.seccomp, setFilter, allowsSpeculation, filter) == 0 {
+                system(.execve, lists[0][0], lists[0], lists[1])
+            }
             system(.exit_group, 126)
         }
         withExtendedLifetime((strings, program)) {}
@@ -35,8 +38,13 @@ extension Tracer {
     }
 
     private func add(thread id: Int, to process: TracedProcess) {
-        let thread = TracedThread(id: id, process: process)
-        if process.threads.isEmpty { processes.append(process) }
+        threadCount += 1
+        let thread = TracedThread(id: id, process: process, serial: threadCount, queues: queues)
+        if process.threads.isEmpty {
+            processes.append(process)
+            (process.startTime, processChanges) = (clock.uptime, processChanges + 1)
+        }
+        threadsByID[id] = thread
         process.threads.append(thread)
         threads.append(thread)
         process.threadCount += 1
@@ -50,17 +58,18 @@ extension Tracer {
         guard earlyChildren.remove(id) == nil else { return true }
         let status = Buffer(count: 8)
         var result: Int
-        repeat { result = system(.wait4, id, status, Self.allChildren) } while result == Errno.interrupted
-        return result == id && status[0] & 0xff == 0x7f
+        repeat { result = system(.wait4, id, status, WaitFlag.allChildren) } while result == Errno.interrupted
+        return result == id && !WaitStatus.hasEnded(status[0])
     }
 
     func didClone(_ parent: TracedThread, isVfork: Bool) {
         guard let id = parent.peek(Trace.getEventMessage), waitForStart(of: id) else { return }
-        let threadFlag = 0x1_0000
-        if parent[.callNumber] == SystemCall.clone.rawValue, parent[0].has(threadFlag) {
-            return add(thread: id, to: parent.process)
-        }
+        defer { threadsByID[id]?.affinity = parent.affinity }
+        let flags = parent[.callNumber] == SystemCall.clone.rawValue ? parent[.rdi] : 0
+        guard !flags.has(CloneFlag.thread) else { return add(thread: id, to: parent.process) }
         let process = TracedProcess(id: id)
+        // Only a clone that the filter has stopped is a loaded call.
+        if parent.loadedCall == .clone { process.inspected = parent.process }
         (process.name, process.clockAddress) = (parent.process.name, parent.process.clockAddress)
         (process.functions, process.traps) = (parent.process.functions, parent.process.traps)
         add(thread: id, to: process)
@@ -77,7 +86,9 @@ extension Tracer {
         didName(process)
         if settings.takesSamples { restartTimer() }
         process.vforkParent.take()?.wait = nil
-        timers.removeAll { $0.process === process && $0.id != nil }
+        removeTimers { $0.process === process && $0.id != nil }
+        if conditions.reportsInputs { reportInput("/proc/\(process.id)/exe") }
+        if !processor.canTrap { warnOfRandomDevice(in: thread) }
         let longMode = 0x33
         guard thread[.cs] == longMode else { return fail("\(process.name) is a 32-bit program") }
         var address = thread[.rsp] + 8 * (thread.readWord(thread[.rsp]) + 2)
@@ -95,7 +106,7 @@ extension Tracer {
         if thread.isAlive, process.clockAddress <= 0 { fail("cannot replace the vDSO of \(process.name)") }
     }
 
-    /// Makes a program that has not run yet map the clock page, over its vDSO unless the kernel has sealed that.
+    /// Makes a program that has not run yet trap `cpuid`, and map the clock page over its vDSO unless that is sealed.
     private func attachClock(to thread: TracedThread, at vdso: Int) -> Int {
         thread.resume(Trace.resumeUntilCall)
         guard waitForStop(of: thread) != nil else { return 0 }
@@ -105,16 +116,17 @@ extension Tracer {
         let (callInstruction, executable, replacing) = (0x050f, 0x8000, 0x4000)
         system(.ptrace, Trace.setSignalMask, thread.id, 8, [-1])
         system(.ptrace, Trace.pokeText, thread.id, entry, callInstruction)
-        var address = -1
-        for arguments in [[clock.segment, vdso, executable | replacing], [clock.segment, 0, executable]]
-        where address < 0 {
-            thread[.rax] = SystemCall.shmat.rawValue
+        func inject(_ call: SystemCall, _ arguments: [Int]) -> Int {
+            thread[.rax] = call.rawValue
             thread.resume(Trace.resumeUntilCall)
             guard waitForStop(of: thread) != nil else { return 0 }
             thread.loadRegisters()
-            address = execute(thread, .shmat, arguments)
-            thread[.rip] = entry
+            defer { thread[.rip] = entry }
+            return execute(thread, call, arguments)
         }
+        if processor.canTrap { _ = inject(.arch_prctl, Processor.trapping) }
+        var address = inject(.shmat, [clock.segment, vdso, executable | replacing])
+        if address < 0 { address = inject(.shmat, [clock.segment, 0, executable]) }
         system(.ptrace, Trace.pokeText, thread.id, entry, code)
         system(.ptrace, Trace.setSignalMask, thread.id, 8, [mask])
         thread[.rax] = 0
@@ -127,30 +139,46 @@ extension Tracer {
     func execute(_ thread: TracedThread, _ call: SystemCall? = nil, _ arguments: [Int] = []) -> Int {
         let original = (number: thread[.callNumber], arguments: thread.arguments)
         if let call { thread[.callNumber] = call.rawValue }
-        for (index, argument) in arguments.enumerated() { thread[index] = argument }
+        for (index, argument) in arguments.enumerated() { thread[.argument(index)] = argument }
         thread.call.wasExecuted = true
         thread.resume(Trace.resumeUntilCall)
         guard waitForStop(of: thread) != nil else { return Errno.noProcess }
         thread.loadRegisters()
         thread[.callNumber] = original.number
-        for index in arguments.indices { thread[index] = original.arguments[index] }
+        for index in arguments.indices { thread[.argument(index)] = original.arguments[index] }
         return thread[.rax]
+    }
+
+    /// Lets the kernel run the present call with some other arguments, with which it cannot block.
+    func execute(_ thread: TracedThread, with changes: KeyValuePairs<Parameter, Int>) -> Int {
+        var arguments = thread.arguments
+        for (name, value) in changes {
+            if let position = thread.loadedCall?.position(of: name) { arguments[position] = value }
+        }
+        return execute(thread, nil, arguments)
     }
 
     /// Waits until a running thread stops, and returns its status; `nil` if it has ended or never stops.
     ///
     /// - Parameter isWatched: Whether the thread runs its own code, and may be stopped with ``interruption``.
     func waitForStop(of thread: TracedThread, isWatched: Bool = false) -> Int? {
+        // The kernel finds one thread at once. But it reports the end of a main thread, and an `exec`, only after the
+        // ends of all others.
+        var awaited: Int = thread.mayEndOthers ? -1 : thread.id
         while thread.isAlive {
-            guard let (id, status) = nextStatus() else {
+            guard let (id, status) = nextStatus(of: awaited) else {
+                awaited = -1
                 if watchRunning(thread, mayInterrupt: isWatched), !thread.isInterrupted {
                     thread.isInterrupted = system(.tkill, thread.id, Signal.stop) == 0
                 }
                 guard thread.isAlive else { return nil }
                 continue
             }
-            if status >> 16 == Trace.execEvent { thread.id = id }
-            if status & 0xff != 0x7f { continue }
+            if status >> 16 == Trace.execEvent {
+                threadsByID[thread.id] = nil
+                (thread.id, threadsByID[id]) = (id, thread)
+            }
+            if WaitStatus.hasEnded(status) { continue }
             guard id == thread.id else {
                 earlyChildren.insert(id)
                 continue
@@ -160,24 +188,32 @@ extension Tracer {
             if isWatched { return Self.interruption }
             thread.resume(thread.lastRequest)
         }
-        reapKilledProcesses()
+        if thread.loadedCall == .exit, !thread.process.threads.isEmpty {
+            wakeChangedFutexes()
+            noteSignals(of: thread.process)
+        } else {
+            reapKilledProcesses()
+        }
         return nil
     }
 
-    /// Waits for any thread to stop or end; `nil` at the next tick of the timer.
-    private func nextStatus() -> (id: Int, status: Int)? {
-        let (id, status) = Int.reading { system(.wait4, -1, $0, Self.allChildren) }
-        guard id != Errno.interrupted else { return nil }
-        guard id > 0 else { fatalError("a traced thread has vanished") }
-        if status & 0xff != 0x7f, let thread = threads.first(where: { $0.id == id }) { didEnd(thread, status) }
+    /// Waits for a thread, or with -1 for any, to stop or end; `nil` at the next tick of the timer.
+    private func nextStatus(of awaited: Int = -1, flags: Int = 0) -> (id: Int, status: Int)? {
+        let (id, status) = Int.reading { system(.wait4, awaited, $0, WaitFlag.allChildren | flags) }
+        guard id > 0 else {
+            if id == Errno.interrupted || flags.has(WaitFlag.noHang) || awaited > 0 { return nil }
+            fatalError("a traced thread has vanished")
+        }
+        if WaitStatus.hasEnded(status), let thread = threadsByID[id] { didEnd(thread, status) }
         return (id, status)
     }
 
     private func remove(_ thread: TracedThread) {
-        (thread.isAlive, thread.wait) = (false, nil)
+        thread.didEnd()
         noteActivity()
-        threads.removeAll { $0 === thread }
-        thread.process.threads.removeAll { $0 === thread }
+        if threadsByID[thread.id] === thread { threadsByID[thread.id] = nil }
+        threads.removeInOrder(thread)
+        thread.process.threads.removeInOrder(thread)
     }
 
     private func didEnd(_ thread: TracedThread, _ status: Int) {
@@ -188,7 +224,9 @@ extension Tracer {
             return
         }
         processes.removeAll { $0 === process }
-        timers.removeAll { $0.process === process }
+        processChanges += 1
+        removeTimers { $0.process === process }
+        for other in process.inspected?.threads ?? [] { other.inspector = nil }
         process.vforkParent.take()?.wait = nil
         let signal = status & 0x7f
         if let name = Signal.crashNames[signal] { events.append(.crashed("\(process.name) crashed with \(name)")) }
@@ -205,10 +243,14 @@ extension Tracer {
         while let process = processes.first(where: { $0.threads.contains { $0.peek(Trace.peekUser) == nil } }) {
             while !process.threads.isEmpty { _ = nextStatus() }
         }
-        for thread in threads { if case .child? = thread.wait { thread.wait = nil } }
+        // Their orphans that had ended are now zombies of the tracer.
+        while let (id, status) = nextStatus(flags: WaitFlag.noHang) {
+            if !WaitStatus.hasEnded(status) { earlyChildren.insert(id) }
+        }
+        queues.wakeAll(.child)
         wakeChangedFutexes()
         noteSignals()
-        progress += 1
+        noteProgress()
     }
 
     /// Kills processes one after the other, so that the order of the consequences does not vary.
@@ -244,12 +286,9 @@ extension Tracer {
 
     func killAll() {
         stops = []
-        interruptedSlice = nil
+        (interruptedSlice, setupEnd) = (nil, nil)
         for process in processes { process.command = nil }
         kill(processes)
-        // Orphans that ended earlier are still there as zombies.
-        let noHang = 1
-        while system(.wait4, -1, 0, Self.allChildren | noHang) > 0 {}
         streams = StandardStreams(settings)
     }
 
@@ -261,24 +300,30 @@ extension Tracer {
 
     /// `wait4` and `waitid`.
     func waitForChild(_ thread: TracedThread) -> Outcome {
-        let isWait4 = thread.call.number == .wait4
-        let (flags, usage, noHang) = (isWait4 ? 2 : 3, isWait4 ? 3 : 4, 1)
-        var arguments = thread.arguments
-        arguments[flags] |= noHang
-        arguments[usage] = 0
-        if !isWait4, arguments[2] == 0 { arguments[2] = scratch([UInt8](zeros: 128), for: thread) }
-        let result = execute(thread, nil, arguments)
-        let hasChild = isWait4 ? result > 0 : result == 0 && thread.readWord(arguments[2] + 16, size: 4) != 0
-        if result == 0, !hasChild {
-            let reportsStops = 2
-            if thread[flags].has(reportsStops), processes.contains(where: \.isStopped) {
-                reportLeak("asks for children that a signal has stopped", by: thread)
-            }
-            thread.idleCalls += 1
-            return thread[flags].has(noHang) ? .result(0) : .wait(.child)
+        if let outcome = waitForInspected(thread) { return outcome }
+        let (isWait4, flags) = (thread.call.number == .wait4, thread[.flags].int32)
+        let isForAny = isWait4 && thread[.process].int32 == -1
+        let (informationSize, processField, usageSize) = (128, 16, 144)
+        var information = thread[.information]
+        let result: Int
+        if isForAny, let last = thread.emptyWait, last.flags == flags, last.changes == processChanges {
+            result = last.result
+        } else {
+            if !isWait4, information == 0 { information = scratch([UInt8](zeros: informationSize), for: thread) }
+            result = execute(thread, with: [.flags: flags | WaitFlag.noHang, .usage: 0, .information: information])
         }
-        if hasChild { thread.write([UInt8](zeros: 144), at: thread[usage]) }
-        return .result(result)
+        guard isWait4 ? result <= 0 : result < 0 || thread.readWord(information + processField, size: 4) == 0 else {
+            processChanges += 1
+            thread.write([UInt8](zeros: usageSize), at: thread[.usage])
+            return .result(result)
+        }
+        if isForAny { thread.emptyWait = (flags, result, processChanges) }
+        guard result == 0 else { return .result(result) }
+        if flags.has(WaitFlag.stopped), processes.contains(where: \.isStopped) {
+            reportLeak("asks for children that a signal has stopped", by: thread)
+        }
+        thread.idleCalls += 1
+        return flags.has(WaitFlag.noHang) ? .result(0) : .wait(.child)
     }
 
     /// Puts bytes where a thread's next call can use them, and returns their address.

@@ -42,7 +42,7 @@ extension Tracer {
         while stops.isEmpty {
             wakeThreads()
             ready.removeAll(keepingCapacity: true)
-            for thread in threads where canRun(thread) { ready.append(thread) }
+            for thread in queues.unblocked where canRun(thread) { ready.append(thread) }
             if !ready.isEmpty {
                 guard now < end, !isHalted else { return now }
                 let preferred = preferredThread.take().flatMap { thread in ready.first { $0 === thread } }
@@ -59,51 +59,30 @@ extension Tracer {
     }
 
     func canRun(_ thread: TracedThread) -> Bool {
-        thread.wait == nil && !thread.process.isStopped && thread.lateUntil <= now
+        thread.wait == nil && !thread.process.isStopped && thread.lateUntil <= now && thread.inspector == nil
     }
 
     var nextDeadline: Int? {
-        var next = network.nextDeadline
-        for thread in threads where thread.lateUntil > now { next = min(next, thread.lateUntil) }
-        for thread in threads where thread.wait != nil {
-            if let deadline = thread.call.deadline { next = min(next, clock.time(of: deadline)) }
-        }
-        for timer in timers { if let deadline = timer.deadline { next = min(next, clock.time(of: deadline)) } }
+        var next = min(
+            network.nextDeadline, queues.deadlines.next(epoch: clock.epoch), timerDeadlines.next(epoch: clock.epoch),
+            setupEnd ?? .max)
+        for thread in queues.unblocked where thread.lateUntil > now { next = min(next, thread.lateUntil) }
         return next < Time.never - clock.epoch ? next : nil
     }
+
+    /// Lets the threads that wait for ``Wait/anything`` try again.
+    func noteProgress() { for thread in queues.retrying { thread.wait = nil } }
 
     /// Lets the threads run whose waits have ended.
     private func wakeThreads() {
         fireTimers()
-        if network.nextDeadline <= now {
-            network.fireTimers(at: now)
-            mayHaveChangedFiles = true
-        }
-        for thread in threads {
-            guard let wait = thread.wait else { continue }
-            if case .anything(let since) = wait, since < progress { thread.wait = nil }
-            if let deadline = thread.call.deadline, clock.time(of: deadline) <= now { thread.wait = nil }
-        }
-        if mayHaveChangedFiles { wakePollingThreads() }
-        mayHaveChangedFiles = false
-    }
-
-    private func wakePollingThreads() {
+        if setupEnd ?? .max <= now { reportReusedSetup() }
+        if network.fireTimers(at: now) { mayHaveChangedFiles = true }
+        while let thread = queues.deadlines.takeDue(at: now, epoch: clock.epoch) { thread.wait = nil }
+        guard mayHaveChangedFiles else { return }
         streams.pumpInput()
-        interests.removeAll(keepingCapacity: true)
-        interests.append(PollEntry(files.changes.number, PollEvent.readable))
-        for thread in threads {
-            guard case .descriptors(let list)? = thread.wait else { continue }
-            for entry in list { interests.append(PollEntry(entry.file.number, entry.events)) }
-        }
-        repeat { interests.poll() } while interests[0].ready != 0 && serviceFiles()
-        guard interests.contains(where: { $0.ready != 0 }) else { return }
-        var position = 1
-        for thread in threads {
-            guard case .descriptors(let list)? = thread.wait else { continue }
-            if interests[position..<position + list.count].contains(where: { $0.ready != 0 }) { thread.wait = nil }
-            position += list.count
-        }
+        queues.descriptors.wakeReady(changes: files.changes.descriptor, service: serviceFiles)
+        mayHaveChangedFiles = false
     }
 
     /// Runs a thread until it blocks or its turn ends; another thread can run before and after each call.
@@ -135,7 +114,7 @@ extension Tracer {
         if !thread.process.plans.isEmpty || !thread.breakpoints.isEmpty { setBreakpoints(of: thread) }
         let round: StepResult = thread.idleRound.isEmpty ? .refused : repeatIdleRound(of: thread)
         guard round != .done else { return }
-        if !thread.repeatsCall { progress += 1 }
+        if !thread.repeatsCall { noteProgress() }
         guard let status = nextStop(of: thread, after: round) else { return }
         switch status >> 16 {
         case Trace.filterEvent: beginCall(of: thread)
@@ -162,13 +141,16 @@ extension Tracer {
                 last = didHitBreakpoint(thread)
             } else if status >> 8 == Signal.trap, let result = didHitTrap(thread) {
                 last = result
+            } else if status >> 8 == Signal.segmentationFault, count < Self.observedLimit, emulateIdentification(thread)
+            {
+                count += 1
             } else if isCall, thread.isInterrupted {
                 // The signal could cut the call short.
                 thread.rewindCall()
             } else {
-                guard isCall, count < Self.observedLimit, let call = SystemCall(rawValue: thread[.callNumber]),
-                    observe(call, thread)
-                else { return status }
+                guard isCall, count < Self.observedLimit, let call = thread.loadedCall, observe(call, thread) else {
+                    return status
+                }
                 count += 1
                 watch = RunWatch()
             }
@@ -184,7 +166,7 @@ extension Tracer {
     }
 
     private func beginCall(of thread: TracedThread) {
-        let number = SystemCall(rawValue: thread[.callNumber])
+        let number = thread.loadedCall
         if thread.repeatsCall, number == thread.call.number {
             thread.call.wasExecuted = false
         } else {
@@ -219,7 +201,7 @@ extension Tracer {
         switch outcome {
         case .pass:
             // The call is sure not to block only until another thread runs.
-            thread.hasPendingCall = false
+            (thread.hasPendingCall, thread.call.descriptor) = (false, nil)
             if let access, stop(after: access) {
                 if !thread.call.wasExecuted { _ = execute(thread) }
                 return false
@@ -247,7 +229,7 @@ extension Tracer {
         let result =
             switch outcome {
             case .pass: ""
-            case .result(let result): thread.call.hasTellingResult ? " = \(result)" : ""
+            case .result(let result): thread.call.hasTellingResult ? " = " + TracedThread.text(ofResult: result) : ""
             case .wait: " waits"
             }
         let state = hexadecimal(digest.value).prefix(6)

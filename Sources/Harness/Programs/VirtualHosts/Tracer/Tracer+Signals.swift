@@ -2,43 +2,33 @@
 extension Tracer {
     /// Handles the stop of a thread that is about to get a signal.
     func didReceive(signal: Int, in thread: TracedThread) {
-        if signal == Signal.segmentationFault, emulateTimeStampCounter(thread) { return }
+        if signal == Signal.segmentationFault, emulateTimeStampCounter(thread) || emulateIdentification(thread) {
+            return
+        }
         if signal == Signal.stop {
-            thread.process.isStopped = true
-            for other in threads { if case .child? = other.wait { other.wait = nil } }
+            (thread.process.isStopped, processChanges) = (true, processChanges + 1)
+            queues.wakeAll(.child)
         } else {
             thread.signal = signal
         }
     }
 
-    /// Performs `rdtsc` or `rdtscp`, with a counter of 1 GHz.
-    private func emulateTimeStampCounter(_ thread: TracedThread) -> Bool {
-        let code = thread.read(thread[.rip], 3)
-        let length = code.starts(with: [0x0f, 0x31]) ? 2 : code == [0x0f, 0x01, 0xf9] ? 3 : 0
-        guard length > 0 else { return false }
-        clock.now += Time.microsecond
-        thread[.rax] = clock.uptime & 0xffff_ffff
-        thread[.rdx] = clock.uptime >> 32
-        if length == 3 { thread[.rcx] = 0 }
-        thread[.rip] += length
-        return true
-    }
-
     /// Wakes the threads for which signals to whole processes are waiting.
-    func noteSignals() {
-        for process in processes {
-            var pending = process.threads[0].pendingSignals(ofProcess: true)
-            guard pending != 0 else { continue }
-            if pending.has(Signal.bit(Signal.resume)) { process.isStopped = false }
-            raiseSignalFiles(of: process, pending)
-            // As in Linux, the main thread is asked first.
-            for thread in process.threads where pending != 0 && thread.wait?.isInterruptible ?? true {
-                let blocked = thread.blockedSignals
-                if case .signal? = thread.wait { thread.wait = nil }
-                guard pending.has(~blocked) else { continue }
-                pending &= blocked
-                alert(thread)
-            }
+    func noteSignals() { for process in processes { noteSignals(of: process) } }
+
+    func noteSignals(of process: TracedProcess) {
+        var pending = process.threads.first?.pendingSignals(ofProcess: true) ?? 0
+        guard pending != 0 else { return }
+        if pending.has(Signal.bit(Signal.resume)) { (process.isStopped, processChanges) = (false, processChanges + 1) }
+        raiseSignalFiles(of: process, pending)
+        // As in Linux, the main thread is asked first.
+        for thread in process.threads where thread.wait?.isInterruptible ?? true {
+            let blocked = thread.blockedSignals
+            if case .signal? = thread.wait { thread.wait = nil }
+            guard pending.has(~blocked) else { continue }
+            pending &= blocked
+            alert(thread)
+            if pending == 0 { return }
         }
     }
 
@@ -70,10 +60,13 @@ extension Tracer {
 
     // MARK: Calls
 
-    /// `kill` and its variants; the arguments with these indices name the receiver and the signal.
-    func sendSignal(_ thread: TracedThread, receiver: Int, isToThread: Bool) -> Outcome {
-        let (id, signal) = (thread[receiver].int32, thread[receiver + 1].int32)
-        let target = threads.first { $0.id == id }
+    /// `kill` and its variants.
+    func sendSignal(_ thread: TracedThread) -> Outcome {
+        let isToThread = thread.has(.thread)
+        guard let id = thread.has(.descriptor) ? thread.file?.processID : thread[isToThread ? .thread : .process].int32
+        else { return .pass }
+        let signal = thread[.signal].int32
+        let target = threadsByID[id]
         if signal == Signal.kill {
             let group = id == 0 ? system(.getpgid, thread.process.id) : -id
             let victims = processes.filter {
@@ -87,32 +80,34 @@ extension Tracer {
         if isToThread, let target {
             raiseSignalFiles(of: target.process, target.pendingSignals(ofProcess: false))
             alert(target)
+        } else if let target {
+            noteSignals(of: target.process)
         } else {
             noteSignals()
         }
         return .result(result)
     }
 
-    /// `pause`, and `rt_sigsuspend` with its mask.
-    func suspend(_ thread: TracedThread, mask: Int) -> Outcome {
-        (thread.call.signalMask, thread.call.restarts) = (mask, false)
+    /// `pause` and `rt_sigsuspend`.
+    func suspend(_ thread: TracedThread) -> Outcome {
+        (thread.call.signalMask, thread.call.restarts) = (thread[.mask], false)
         return .wait(.nothing)
     }
 
     /// `rt_sigtimedwait`.
     func waitForSignal(_ thread: TracedThread) -> Outcome {
         thread.call.restarts = false
-        let result = execute(thread, nil, [thread[0], thread[1], scratch([UInt8](zeros: 16), for: thread)])
+        let result = execute(thread, with: [.timeout: scratch([UInt8](time: 0), for: thread)])
         guard result == Errno.again else { return .result(result) }
-        let timeout = thread.read(thread[2], 16).time()
-        return block(thread, .signal, until: deadline(after: timeout), timeoutResult: Errno.again)
+        return block(thread, .signal, until: deadline(after: thread.timeout), timeoutResult: Errno.again)
     }
 
     /// `signalfd`, whose real descriptors would show the tracer its own signals.
-    func openSignalFile(_ thread: TracedThread, flags: Int) -> Outcome {
-        let file = virtualFile(thread, 0)?.file as? SignalFile ?? SignalFile()
-        (file.signals, file.process) = (thread.readWord(thread[1]), thread.process)
-        let result = thread[0].int32 == -1 ? open(file, in: thread, flags: flags) : thread[0].int32
+    func openSignalFile(_ thread: TracedThread) -> Outcome {
+        let file = virtualFile(thread)?.file as? SignalFile ?? SignalFile()
+        (file.signals, file.process) = (thread.readWord(thread[.signals]), thread.process)
+        let number = thread[.descriptor].int32
+        let result = number == -1 ? open(file, in: thread, flags: thread[.flags]) : number
         raiseSignalFiles(of: thread.process, thread.pendingSignals(ofProcess: true))
         return .result(result)
     }
@@ -139,5 +134,16 @@ extension Tracer {
             entry.setField(at: offset, size: size, to: information.field(at: 24))
         }
         return entry
+    }
+}
+
+extension Descriptor {
+    /// The living process that a `pidfd` stands for.
+    fileprivate var processID: Int? {
+        let lines = withExtendedLifetime(self) {
+            Path("/proc/self/fdinfo/\(number)").content.text.split(separator: "\n")
+        }
+        let id = lines.first { $0.hasPrefix("Pid:") }?.split(separator: "\t").last.flatMap { Int($0) }
+        return id.flatMap { $0 > 0 ? $0 : nil }
     }
 }

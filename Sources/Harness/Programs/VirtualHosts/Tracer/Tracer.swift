@@ -4,6 +4,20 @@ import MeshCore
 ///
 /// The real kernel does whatever neither waits nor reveals time or randomness. The tracer emulates the rest, in the
 /// files under `Calls/`. A thread that would block stays in its stop until the tracer finds that it can continue.
+///
+/// Its invariants:
+/// 1. While the tracer runs, every thread is stopped. While a thread runs, the tracer only waits for it.
+/// 2. No call blocks in the kernel. A call that ``CallFilter`` lets pass cannot wait, and one that the tracer passes is
+///    ready, and runs before any other thread does.
+/// 3. Every decision follows from the seed and the requests. Real time only decides when the tracer looks at a thread,
+///    and real addresses, inode numbers and orders of the kernel never reach a decision or the digest.
+/// 4. A living thread is in exactly the ``WaitQueues`` that its ``TracedThread/wait`` names. Waking it early is always
+///    safe, because its call is then handled again from its start and ``PendingCall/progress``.
+/// 5. The tracer holds a copy of a program's descriptor only during a call, so closing it has its usual effect. The
+///    disk opens files anew.
+/// 6. Before a thread is chosen, the network has seen all that programs have done with their sockets.
+/// 7. A dying process is gone before any other thread runs.
+/// 8. What is not simulated is refused, or reported by ``reportLeak(_:by:)``.
 final class Tracer {
     let settings: HostSettings
     var conditions: HostConditions = HostConditions()
@@ -11,12 +25,32 @@ final class Tracer {
     /// In the order of their creation.
     var processes: [TracedProcess] = []
     var threads: [TracedThread] = []
+    var threadsByID: [Int: TracedThread] = [:]
+    /// How many threads have started.
+    var threadCount: Int = 0
+    /// How often a process has started, stopped, continued or ended.
+    var processChanges: Int = 0
+    let queues: WaitQueues
     var timers: [VirtualTimer] = []
+    /// Those of them that count processor time, and are set.
+    var processorTimers: [VirtualTimer] = []
+    var timerDeadlines: DeadlineQueue<VirtualTimer> = DeadlineQueue()
+    var processor: Processor = Processor()
+    /// The executables at which ``warnOfRandomDevice(in:)`` has looked.
+    var searchedPrograms: Set<FileID> = []
+    /// The paths that were given to ``reportInput(_:below:)``.
+    var inputs: Set<[UInt8]> = []
+    /// What ``HostAction/reuseSetup`` takes, and when that setup ends.
+    var preparedDisk: PreparedDisk?
+    var setupEnd: Int?
+    let mounts: Mounts
+    /// The index of the interface that has the address of the host.
+    let interface: Int
     let files: VirtualFiles
     let network: Network
     let disk: Disk?
     var streams: StandardStreams
-    var identities: FileIdentities = FileIdentities()
+    var identities: FileIdentities
 
     var scheduling: RandomStream
     /// The randomness that programs get.
@@ -35,8 +69,6 @@ final class Tracer {
     let longestSlice: Int
     /// The thread that must run next, because a signal is meant for it.
     var preferredThread: TracedThread?
-    /// The number of calls that may have ended the wait of another thread.
-    var progress: Int = 0
     /// The number of calls since all threads were last blocked.
     var busyCalls: Int = 0
     /// The new threads that have stopped before their parents reported them.
@@ -46,10 +78,8 @@ final class Tracer {
     var hasNamedPipes: Bool = false
     /// Where any process has had a mapping of the disk that `mprotect` could make writable: the length by address.
     var protectedMappings: [Int: Int] = [:]
-    /// The descriptors that threads wait for; it is kept only for its memory.
-    var interests: [PollEntry] = []
-    /// The memory for the results of `epoll_wait`, which returns up to 1,024 events of 12 bytes here.
-    let readyEvents: Buffer = Buffer(count: 12 * 1_024)
+    /// The memory for the results of `epoll_wait`.
+    var readyEvents: Buffer = Buffer(count: 0)
     /// The limit on open files that programs get.
     let fileLimit: Buffer = Buffer(count: 16)
     /// How many processes have had each name.
@@ -67,8 +97,13 @@ final class Tracer {
     private var leaks: Set<String> = []
     private var hasFailed: Bool = false
 
-    init(_ settings: HostSettings) throws(SetupError) {
+    init(_ settings: HostSettings, _ owner: Owner?) throws(SetupError) {
         self.settings = settings
+        let realStart = FileIdentities.realDate
+        (mounts, interface) = try Namespaces.prepare(settings, owner)
+        identities = FileIdentities(
+            realStart: realStart, disk: settings.hasDisk ? FileStatus(path: ".")?.id.device : nil)
+        queues = try WaitQueues()
         clock = try ClockPage(now: 0)
         files = try VirtualFiles()
         scheduling = RandomStream(seed: settings.seed, purpose: 1)
@@ -124,16 +159,19 @@ final class Tracer {
         case .terminate(let number):
             for process in processes where process.command == number { system(.kill, -process.id, Signal.terminate) }
             noteSignals()
+        case .resetConnections: network.resetConnections(at: now)
+        case .reuseSetup: reuseSetup()
+        case .endSetup: endSetup()
         case .packet(let packet): network.receive(packet, at: now)
         case .input(let bytes): provideInput(bytes)
         case .completeSync(let number): completeSync(number)
         case .kill: killAll()
         case .powerFailure(let tears): losePower(tears: tears)
         case .syncDisk: disk?.syncEverything()
-        case .wipeDisk: disk?.wipe()
-        case .saveDisk: disk?.save()
+        case .wipeDisk: wipeDisk()
+        case .saveDisk: saveDisk()
         case .restoreDisk:
-            disk?.restore()
+            restoreDisk()
             // The power failure before it only served to stop the host.
             if damage.last?.cause == .powerFailure { damage.removeLast() }
         case .corruptDisk:
@@ -162,8 +200,12 @@ final class Tracer {
         killAll()
         guard let disk else { return }
         damage.append(DiskDamage(cause: .powerFailure, time: now, files: disk.losePower(tears: tears)))
-        Namespaces.clearMemory()
-        do { clock = try ClockPage(now: now) } catch { fail(error.text) }
+        do {
+            try mounts.clearMemory()
+            clock = try ClockPage(now: now)
+        } catch {
+            fail(error.text)
+        }
         clock.epoch = conditions.epoch
     }
 
@@ -174,6 +216,7 @@ final class Tracer {
             setBreakpoints(of: thread)
             system(.tkill, thread.id, Signal.stop)
             thread.resume(Trace.detach)
+            thread.didEnd()
         }
         (threads, processes, hasFailed, isHalted) = ([], [], true, true)
     }

@@ -6,10 +6,24 @@ class VirtualFile {
     var end: Descriptor?
     /// The position in the order of creation.
     var number: Int = 0
+    /// The program's end.
+    fileprivate(set) var id: FileID?
+    /// Whether the program may have written or closed since the tracer last read all.
+    var mayHaveOutput: Bool = true
+    /// Whether the program has shut its end for writing, so that an end of file follows its bytes.
+    fileprivate(set) var hasEndedOutput: Bool = false
+    /// The set that reports the program's changes, until it also reports its reads.
+    fileprivate var changes: EventSet?
     private var isRaised: Bool = false
 
     /// The type of the pair's sockets.
     var pairType: Int { SocketKind.stream }
+
+    /// From now on, reports the file as changed when the program has read from it.
+    func watchReads() {
+        guard let end, let id else { return }
+        changes.take()?.control(.modify, end.number, events: VirtualFiles.events | PollEvent.writable, key: id.inode)
+    }
 
     /// Makes the program's end readable.
     func raise() {
@@ -36,19 +50,17 @@ final class TimerFile: VirtualFile {
 
 /// The virtual files of a host.
 final class VirtualFiles {
-    /// The `epoll` descriptor that reports what programs do with their ends.
-    let changes: Descriptor
+    fileprivate static let events: Int = PollEvent.readable | PollEvent.peerClosed | EventSet.edgeTriggered
+
+    /// Reports what programs do with their ends.
+    let changes: EventSet
     var signalFiles: [SignalFile] = []
-    private let buffer: Buffer = Buffer(count: 12 * 256)
     private var byInode: [Int: VirtualFile] = [:]
     /// The sockets to which the programs' ends are connected, by type.
     private var listeners: [Int: Descriptor] = [:]
 
     init() throws(SetupError) {
-        guard let changes = Descriptor(system(.epoll_create1, OpenFlag.closeOnExec)) else {
-            throw SetupError(text: "too many open files")
-        }
-        self.changes = changes
+        changes = try EventSet()
         for type in [SocketKind.stream, SocketKind.packets] {
             let number = try SetupError.check(system(.socket, SocketKind.unix, type | OpenFlag.closeOnExec), "listen")
             listeners[type] = Descriptor(number)
@@ -57,31 +69,39 @@ final class VirtualFiles {
         }
     }
 
+    /// How the names of those sockets begin.
+    static let namePrefix: String = "mesh-virtual-"
+
     /// A name in the abstract namespace, which belongs to this host.
-    private static func address(_ type: Int) -> [UInt8] { [1, 0, 0] + Array("mesh\(type)".utf8) }
+    private static func address(_ type: Int) -> [UInt8] { [1, 0, 0] + Array("\(namePrefix)\(type)".utf8) }
 
     subscript(status: FileStatus) -> VirtualFile? { status.kind == .socket ? byInode[status.id.inode] : nil }
 
+    func contains(inode: Int) -> Bool { byInode[inode] != nil }
+
     /// Connects a program's new Unix socket to the tracer.
     func add(_ file: VirtualFile, _ descriptor: Descriptor) {
-        guard let inode = descriptor.status?.id.inode, let listener = listeners[file.pairType] else { return }
+        guard let id = descriptor.status?.id, let listener = listeners[file.pairType] else { return }
         let address = Self.address(file.pairType)
         guard system(.connect, descriptor, address, address.count) == 0,
             let end = Descriptor(system(.accept4, listener, 0, 0, OpenFlag.closeOnExec))
         else { return }
-        (file.end, file.number) = (end, byInode.count)
-        byInode[inode] = file
+        (file.end, file.number, file.id, file.changes) = (end, byInode.count, id, changes)
+        byInode[id.inode] = file
         if let file = file as? SignalFile { signalFiles.append(file) }
-        let (add, edgeTriggered) = (1, 1 << 31)
-        let event = [UInt8](PollEvent.readable | PollEvent.writable | edgeTriggered, size: 4) + [UInt8](inode, size: 8)
-        system(.epoll_ctl, changes, add, end, event)
+        changes.control(.add, end.number, events: Self.events, key: id.inode)
     }
 
     /// Returns the files that programs have written, read or closed, in the order of their creation.
     func takeChanged() -> [VirtualFile] {
-        let entries = buffer.prefix(12 * system(.epoll_wait, changes, buffer, 256, 0))
-        return stride(from: 4, to: entries.count, by: 12).compactMap { byInode[entries.field(at: $0)] }
-            .sorted { $0.number < $1.number }
+        var changed: [VirtualFile] = []
+        for (inode, events) in changes.takeReady() {
+            guard let file = byInode[inode] else { continue }
+            if events.has(~PollEvent.writable) { file.mayHaveOutput = true }
+            if events.has(PollEvent.peerClosed | PollEvent.hangUp) { file.hasEndedOutput = true }
+            changed.append(file)
+        }
+        return changed.count > 1 ? changed.sorted { $0.number < $1.number } : changed
     }
 }
 
@@ -94,9 +114,9 @@ extension Tracer {
         return number
     }
 
-    /// The virtual file that an argument of the present call names, with the program's end of it.
-    func virtualFile(_ thread: TracedThread, _ argument: Int) -> (file: VirtualFile, descriptor: Descriptor)? {
-        guard let descriptor = thread.descriptor(thread[argument]), let status = descriptor.status else { return nil }
+    /// The virtual file that the present call names, with the program's end of it.
+    func virtualFile(_ thread: TracedThread) -> (file: VirtualFile, descriptor: Descriptor)? {
+        guard let descriptor = thread.file, let status = descriptor.status else { return nil }
         return files[status].map { ($0, descriptor) }
     }
 
@@ -109,7 +129,7 @@ extension Tracer {
                 network.service(socket, at: now)
             } else if file.end?.poll(0).has(PollEvent.hangUp) == true {
                 file.end = nil
-                timers.removeAll { $0.file === file }
+                removeTimers { $0.file === file }
                 files.signalFiles.removeAll { $0 === file }
             }
         }

@@ -34,7 +34,7 @@ struct FailingSeed {
     mutating func shrink(_ command: SimulatedCommand, stop: StopFlag) {
         defer { line.clear() }
         var isAnnounced: Bool = false
-        func attempt(_ change: (inout Variation) -> Void) -> Bool {
+        func attempt(keepsOutput: Bool = false, _ change: (inout Variation) -> Void) -> Bool {
             var candidate: Variation = variation
             change(&candidate)
             guard candidate != variation || repeats == nil, line.elapsed < Self.shrinkTime, !stop.isRaised else {
@@ -49,7 +49,7 @@ struct FailingSeed {
             line.show { [seed, trialCount] _ in "seed \(seed) fails; shrinking, trial \(trialCount)" }
             let duties: SimulatedCommand.Duties = SimulatedCommand.Duties(collectsFiles: true, endsAtLoop: true)
             let trial: RunResult = command.run(seed: seed, candidate, duties) { _ in !stop.isRaised }
-            guard trial.failsLike(result) else { return false }
+            guard trial.failsLike(result), !keepsOutput || trial.text == result.text else { return false }
             (variation, result) = (candidate, trial)
             dropUnusedPreemptions()
             return true
@@ -65,7 +65,9 @@ struct FailingSeed {
             }
             size = size == 1 ? 0 : (size + 1) / 2
         }
-        _ = attempt { $0.date = fixed.date ?? plain.date }
+        _ = attempt { $0.date = fixed.date ?? fixed.earliestDate }
+        // The default date needs no option, but may cause a failure of its own.
+        _ = attempt(keepsOutput: true) { $0.date = fixed.date ?? plain.date }
         _ = attempt { $0.processorCount = fixed.processorCount ?? plain.processorCount }
         var index: Int = 0
         while index < variation.preemptions.count, fixed.preemptions == nil {

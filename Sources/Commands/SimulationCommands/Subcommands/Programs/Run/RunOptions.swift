@@ -1,5 +1,6 @@
 import Foundation
 import MeshCore
+import ProcessSimulation
 import Scenarios
 import VirtualHosts
 
@@ -49,6 +50,7 @@ struct RunOptions: Sendable {
             throw UsageError("--cpus is at most \(Self.processorLimit)")
         }
         planner.date = try arguments.value("--date").map(Self.date)
+        if seeds.count > 1 { planner.earliestDate = CalendarDate.tomorrow.nanoseconds }
         planner.delayLimit = try nanoseconds("--max-delay") ?? planner.delayLimit
         planner.preemptions = arguments.has("--preempt") ? try arguments.all("--preempt").map(Self.preemption) : nil
         guard Set((planner.preemptions ?? []).compactMap(\.address)).count <= Preemption.addressLimit else {
@@ -60,26 +62,15 @@ struct RunOptions: Sendable {
     func words(for variation: Variation) -> [String] {
         let plain: Variation = Variation()
         return (variation.processorCount == plain.processorCount ? [] : ["--cpus", "\(variation.processorCount)"])
-            + (variation.date == plain.date ? [] : ["--date", Self.text(ofDate: variation.date)])
+            + (variation.date == plain.date ? [] : ["--date", CalendarDate(nanoseconds: variation.date).text])
             + variation.preemptions.flatMap { ["--preempt", $0.text] } + limits
     }
 
-    static func text(ofDate date: Int) -> String {
-        let whole: String = Date(timeIntervalSince1970: Double(date / second)).formatted(.iso8601)
-        let fraction: Substring = String(date % second + second).dropFirst().prefix(6)
-        return date % second == 0 ? whole : "\(whole.dropLast()).\(fraction)Z"
-    }
-
     private static func date(_ text: String) throws -> Int {
-        let match = text.wholeMatch(of: /(\d{4}-\d\d-\d\d)(?:T(\d\d:\d\d:\d\d)(?:\.(\d{1,6}))?Z?)?/)
-        let whole: String? = match.map { "\($0.1)T\($0.2 ?? "00:00:00")Z" }
-        guard let date = whole.flatMap({ try? Date($0, strategy: .iso8601) }), date.formatted(.iso8601) == whole,
-            (1971...2039).contains(Int(text.prefix(4)) ?? 0)
-        else {
-            let hint: String = "write one from 1971 to 2039 in UTC, such as 2028-02-29 or 2028-02-29T23:59:58Z"
-            throw UsageError("\"\(text)\" is not a date", hint: hint)
+        guard let date = CalendarDate(text) else {
+            throw UsageError("\"\(text)\" is not a date", hint: CalendarDate.syntaxHint)
         }
-        return Int(date.timeIntervalSince1970) * second + (Int(((match?.3 ?? "") + "000000000").prefix(9)) ?? 0)
+        return date.nanoseconds
     }
 
     private static func preemption(_ text: String) throws -> Preemption {

@@ -42,7 +42,7 @@ struct RunResult: Sendable {
     var text: String { String(decoding: output.flatMap(\.bytes), as: UTF8.self) }
 
     /// A line of the output that shows that a test runner has not run its tests.
-    var cachedLine: String? {
+    private var cachedLine: String? {
         let lines: [String] = text.split(separator: "\n").map(String.init)
         // A build that has nothing to do is usual before a test, so it counts only if it is the whole command.
         if program == "make", lines.count == 1, lines[0].hasSuffix("' is up to date.") { return lines[0] }
@@ -51,8 +51,17 @@ struct RunResult: Sendable {
         }
     }
 
-    /// Whether `make` has built something while other files were dated later, so that it may have skipped a step.
-    var mayBeStale: Bool { text.contains("Clock skew detected") && !changes.isEmpty }
+    /// Why a run that has ended well may not have tested the present program.
+    var doubt: String? {
+        if let cachedLine {
+            return "a test runner has only repeated an earlier result; switch its cache off:\n  \(cachedLine)"
+        }
+        guard text.contains("Clock skew detected"), !changes.isEmpty else { return nil }
+        return "make takes your files for newer than its own, and may have skipped a step; use a later --date"
+    }
+
+    /// Whether the shell could not execute the command.
+    var hasNotStarted: Bool { [126, 127].contains(status) && text.contains(/^mesh: (line )?\d+: (exec: )?/) }
 
     /// The lines that say why it has ended, and what may be to blame besides the program.
     var remarks: [String] {

@@ -39,7 +39,7 @@ struct RunningCommand {
             case .failed(let reason): return end(.unknown, "unknown: \(reason)")
             case .threads(let event): if take(event, duties) { return true }
             case .opens(let path, let access, let size):
-                fileUses[path, default: FileUse(first: access)].add(access, size: size)
+                fileUses[path, default: FileUse(first: access, size: size)].add(access, size: size)
             case .packet, .sync, .fault, .transferFault, .crashed, .lastProcessExited: break
             case .diskCall, .stopped, .killed, .corrupted: break
             }

@@ -10,7 +10,7 @@ struct SeedSearch {
         var result: RunResult
         var difference: String?
 
-        var passes: Bool { result.status == 0 && difference == nil && result.cachedLine == nil }
+        var passes: Bool { result.status == 0 && difference == nil && result.doubt == nil }
     }
 
     /// What the parallel runs learn from each other.
@@ -46,12 +46,16 @@ struct SeedSearch {
             Terminal.error("warning: no breakpoint was hit, so threads were preempted only at their system calls")
         }
         guard let (seed, trial) = last else { return try finish() }
+        if trial.result.hasNotStarted {
+            trial.result.printOutput()
+            _ = try report.end(.unknown, "the command cannot be started", command.options)
+            return trial.result.status
+        }
         if trial.result.status != 0, trial.difference == nil {
             return try fail(FailingSeed(seed: seed, trial.variation, trial.result))
         }
         try files.apply(for: &command, savesOriginals: false)
-        let cached: String = "a test runner has only repeated an earlier result; switch its cache off:\n  "
-        let text: String = trial.difference ?? "unknown: \(cached)\(trial.result.cachedLine ?? "")"
+        let text: String = trial.difference ?? "unknown: \(trial.result.doubt ?? "")"
         return try report.end(trial.difference == nil ? .unknown : .notDeterministic, text, command.options)
     }
 
@@ -125,9 +129,6 @@ struct SeedSearch {
     }
 
     private mutating func take(_ trial: Trial) {
-        if report.passedCount == 0, trial.result.mayBeStale {
-            Terminal.error("warning: make takes your files for newer than its own, and may skip steps; build first")
-        }
         report.passedCount += 1
         files.add(trial.result.changes, of: command)
         marks.merge(trial.result.marks) { $0 || $1 }

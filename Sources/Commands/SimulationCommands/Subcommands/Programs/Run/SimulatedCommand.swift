@@ -128,6 +128,7 @@ struct SimulatedCommand: Sendable {
         let calls: [String] = [first, second].map { $0.calls.dropFirst(index).first ?? "(none)" }
         return "seed \(seed) is not deterministic\n  call \(index + 1) is the first that differs\n"
             + "    first   \(calls[0])\n    second  \(calls[1])"
+            + (VirtualHost.randomnessHint.map { "\n  \($0)" } ?? "")
     }
 
     /// The command line that repeats a run.

@@ -52,6 +52,7 @@ enum DeterminismCheck {
             Terminal.print("\(Terminal.red("not deterministic")) \(file.path): seed \(seed)")
             if file.scenario.variations.isEmpty {
                 Terminal.print(try firstDifference(file, seed, options))
+                if let hint = file.scenario.kind.nondeterminismHint { Terminal.print("  \(hint)") }
             } else {
                 Terminal.print("  in cell \(UInt64(shared) / max(seeds.count, 1) + 1) of its table")
             }

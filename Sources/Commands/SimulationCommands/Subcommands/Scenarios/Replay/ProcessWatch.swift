@@ -36,6 +36,8 @@ enum ProcessWatch {
                 Terminal.print("\(Terminal.faint(time)) \(line.host) | \(line.text)")
             }
         }
+        FailureExplanation.keep(run)
+        if options.until == nil { inspector.didReplay(file, run.report) }
         let status = options.show(file, run.report, "stopped at \(run.now)")
         if arguments.has("--attach") { withExtendedLifetime(run) { waitForDebugger(inspector.detach(run)) } }
         return status

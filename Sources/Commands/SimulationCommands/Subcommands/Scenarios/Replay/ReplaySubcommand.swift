@@ -216,6 +216,7 @@ package enum ReplaySubcommand {
             let isTable = !file.scenario.variations.isEmpty
             let status =
                 try isTable ? VariationTable.run(file, options, &totals) : replayOne(file, options, &totals)
+            FailureExplanation.forgetAll()
             worst = worse(worst, status)
             if status == .interrupted { break }
         }
@@ -235,6 +236,7 @@ package enum ReplaySubcommand {
         let stopped = try WorkerPool.run(file.scenario, seeds, options, label: file.path) { report in
             sweep.add(report)
             failures.add(report)
+            if options.until == nil { file.scenario.kind.didReplay(file, report) }
             if shown == nil { shown = report }
             for outcome in report.outcomes where outcome.failure != nil {
                 let location = outcome.expectation.location
@@ -309,6 +311,7 @@ package enum ReplaySubcommand {
         }
         let report = run.report
         guard path != "-" else { return ExitStatus(Sweep(file.scenario, only: report).verdict(isComplete: false)) }
+        FailureExplanation.keep(run)
         return options.show(file, report, "trace of \(report.events) events written to \(path)")
     }
 }

@@ -61,6 +61,7 @@ extension WorkerPool {
         }
         progress.finishOne()
         ExternalCallLog.check(options.stop)
+        FailureExplanation.keep(run)
         return .finished(run.report)
     }
 }

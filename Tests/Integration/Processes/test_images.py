@@ -1,0 +1,206 @@
+"""Tests that a failure travels: nodes that run from container images, and the environment in a bundle."""
+
+import hashlib
+import io
+import json
+import os
+import pathlib
+import random
+import shutil
+import subprocess
+import tarfile
+import tempfile
+from unittest import mock
+
+from support import MeshTest
+
+# Prints the tree below /t, and with an argument also changes files and shows what it finds of that at its next start.
+LISTER = r"""
+    #define _GNU_SOURCE
+    #include <fcntl.h>
+    #include <ftw.h>
+    #include <stdio.h>
+    #include <stdlib.h>
+    #include <unistd.h>
+    int show(const char *path, const struct stat *status, int kind, struct FTW *place) {
+        return printf("%s %ld\n", path, S_ISDIR(status->st_mode) ? -1 : status->st_size) < 0;
+    }
+    int main(int count, char **words) {
+        setlinebuf(stdout);
+        for (int index = 1; index < count; index++) {
+            printf("%s %s %s\n", words[index], access(words[index], 0) ? "missing" : "present", getenv("COLOUR"));
+            if (open(words[index], O_CREAT | O_WRONLY, 0644) < 0) return 1;
+        }
+        sync();
+        if (count == 1) nftw("/t", show, 9, FTW_PHYS);
+        pause();
+    }
+"""
+
+
+def archive(entries, compression=""):
+    """The content of an entry is bytes for a file, a text for a link, None for a folder, or a type and a target."""
+    output = io.BytesIO()
+    with tarfile.open(fileobj=output, mode=f"w:{compression}") as tar:
+        for name, content in entries.items():
+            entry = tarfile.TarInfo(name)
+            entry.mode = 0o555
+            if isinstance(content, bytes):
+                entry.size = len(content)
+            elif isinstance(content, tuple):
+                entry.type, entry.linkname = content
+            else:
+                entry.type, entry.linkname = (tarfile.SYMTYPE, content) if content else (tarfile.DIRTYPE, "")
+            tar.addfile(entry, io.BytesIO(content) if isinstance(content, bytes) else None)
+    return output.getvalue()
+
+
+def image(layers, is_oci=True, architecture="amd64", **settings):
+    files = {}
+
+    def add(content):
+        digest = hashlib.sha256(content).hexdigest()
+        files[f"blobs/sha256/{digest}"] = content
+        return {"digest": f"sha256:{digest}"} if is_oci else f"blobs/sha256/{digest}"
+
+    configuration = add(json.dumps({"architecture": architecture, "config": settings}).encode())
+    parts = [add(archive(layer, "gz" if is_oci else "")) for layer in layers]
+    if is_oci:
+        manifest = add(json.dumps({"config": configuration, "layers": parts}).encode())
+        files["index.json"] = json.dumps({"manifests": [manifest]}).encode()
+    else:
+        files["manifest.json"] = json.dumps([{"Config": configuration, "Layers": parts}]).encode()
+    return archive(files)
+
+
+class ImageTests(MeshTest):
+    @classmethod
+    def setUpClass(cls):
+        with tempfile.TemporaryDirectory() as folder:
+            subprocess.run(["cc", "-static", "-xc", "-", "-o", f"{folder}/list"], input=LISTER, text=True, check=True)
+            cls.base = {"bin/list": pathlib.Path(folder, "list").read_bytes(), "t": None}
+
+    def setUp(self):
+        super().setUp()
+        self.enterContext(mock.patch.dict(os.environ, XDG_CACHE_HOME=str(self.folder / "cache")))
+
+    def use(self, content, rest='  run process "list"'):
+        (self.folder / "image.tar").write_bytes(content)
+        self.scenario('  image "image.tar"\n' + rest)
+
+    def test_generated_layers_give_the_files_of_a_model_and_touch_no_others(self):
+        outside = self.folder / "outside"
+        outside.mkdir()
+        for name in "abc":
+            (outside / name).write_text("precious")
+        for seed in range(12):
+            choose, layers, model = random.Random(seed), [self.base], {"t": None}
+            for _ in range(5):
+                layers.append({"t": None})
+                self.fill(layers[-1], "t", model, choose, str(outside))
+            self.use(image(layers, is_oci=seed % 2 == 0))
+            expected = [f"/{name} {-1 if content is None else len(content)}" for name, content in model.items()]
+            self.assertEqual(sorted(self.lines()), sorted(expected), f"seed {seed}")
+            self.assertEqual([path.read_text() for path in outside.iterdir()], ["precious"] * 3)
+
+    def fill(self, layer, folder, model, choose, link):
+        def forget(prefix):
+            for name in [name for name in model if (name + "/").startswith(prefix) and name != folder]:
+                del model[name]
+
+        if choose.random() < 0.15:
+            layer[f"{folder}/.wh..wh..opq"] = b""
+            forget(folder + "/")
+        for name in choose.sample("abc", 2):
+            path, kind = f"{folder}/{name}", choose.choice(["file", "link", "whiteout", "folder", "folder"])
+            if kind != "folder" or model.get(path) is not None:
+                forget(path + "/")
+            if kind == "whiteout":
+                layer[f"{folder}/.wh.{name}"] = b""
+                continue
+            layer[path] = model[path] = {"file": bytes(choose.randint(1, 99)), "link": link, "folder": None}[kind]
+            if kind == "folder" and path.count("/") < 3:
+                self.fill(layer, path, model, choose, link)
+
+    def test_volumes_are_on_the_disk_and_other_changes_are_in_memory(self):
+        for folder in ["data", "tmp/data", "run/data", "var/tmp/data", "etc/a/data"]:
+            with self.subTest(folder):
+                self.check_volume(folder)
+
+    def check_volume(self, folder):
+        layer = {**self.base, f"{folder}/old": b"x", "srv": f"/{folder}", "etc/own": b"", "run/server": None}
+        command = '  run process "list /srv/old /srv/new /etc/new /run/server/new"\n'
+        faults = "timeline\n  at 1s crash n1 for 1ms\n  at 2s crash n1 losing unsynced for 1ms"
+        faults += "\n  at 3s crash n1 wiped for 1ms\n  at 4s roll back disk on n1"
+        self.use(image([layer], Volumes={"/srv": {}}, Env=["COLOUR=red"]), command + faults)
+        lines = [line.split() for line in self.lines()]
+        self.assertEqual({line[2] for line in lines}, {"red"})
+        self.assertEqual("".join(line[1][0] for line in lines), "pmmm" + "pppp" + "ppmm" + "pmmm" + "pmmm")
+
+    def test_a_power_failure_undoes_what_was_not_synced_in_a_volume(self):
+        script = "cd /data; test -L /data; echo $? * $(cat a ../beside); echo 1 > a; sync; echo 2 > a; : > b; sleep 9"
+        tools = {"bin/sh": "/bin/dash", "bin/dash": pathlib.Path("/bin/dash").read_bytes()}
+        libraries = ["/lib64/ld-linux-x86-64.so.2", "/lib/x86_64-linux-gnu/libc.so.6"]
+        for path in ["/bin/cat", "/bin/sync", "/bin/sleep", *libraries]:
+            tools[path[1:]] = pathlib.Path(path).read_bytes()
+        content = image([tools, {"beside": b"x", "data/a": b"0"}], Volumes={"/data": {}, "/data/in": {}})
+        self.use(content, f'  run process "{script}"\ntimeline\n  at 1s crash n1 losing unsynced for 1ms')
+        self.assertEqual(self.lines(), ["1 a in 0x", "1 a in 1 x"])
+
+    def test_a_layer_may_have_devices_and_hard_links_to_a_lower_one(self):
+        special = [(tarfile.CHRTYPE, ""), (tarfile.LNKTYPE, "t/a")]
+        self.use(image([{**self.base, "t/a": b"abc"}, dict(zip(["t/null", "t/b"], special, strict=True))]))
+        self.assertEqual(sorted(self.lines()), ["/t -1", "/t/a 3", "/t/b 3"])
+
+    def test_a_bad_archive_gets_a_clear_error(self):
+        whole = image([self.base])
+        for content, message in [
+            (b"text", "cannot be unpacked"),
+            (whole[: len(whole) // 2], "cannot be unpacked"),
+            (archive(self.base), "docker save"),
+            (image([self.base], architecture="arm64"), "no image for amd64"),
+            (image([{"../../../../escaped": b""}]), "cannot be unpacked"),
+        ]:
+            self.use(content)
+            self.assertIn(message, self.mesh("replay", "test.mesh", status=2))
+        self.assertEqual(list((self.folder / "cache/mesh/images").iterdir()), [])
+        self.scenario('  image "missing.tar"')
+        self.assertIn("there is no image", self.mesh("replay", "test.mesh", status=2))
+
+
+class BundleTests(MeshTest):
+    def test_a_moved_bundle_replays_and_names_what_differs(self):
+        for name in ("project", "tools"):
+            (self.folder / name).mkdir()
+        shutil.copy("/bin/sleep", self.folder / "tools/server")
+        self.write("project/first", "server 1; test -f $MESH_FILES/flag -a -d $MESH_FILES/empty && exit 1\n")
+        self.write("project/flag", "")
+        (self.folder / "project/start").symlink_to("first")
+        (self.folder / "project/empty").mkdir()
+        self.write("project/secret", "unread")
+        self.scenario('  files "project"\n  run process "sh $MESH_FILES/start"\ntimeline\n  at 3s crash n1 for 1s')
+        path = f"{self.folder}/tools:{os.environ['PATH']}"
+        self.enterContext(mock.patch.dict(os.environ, PATH=path))
+        self.mesh("fuzz", "test.mesh", "--seeds", "1+1", "--out", "out", status=1)
+        bundle = next((self.folder / "out").glob("*/environment.json")).parent.rename(self.folder / "moved")
+        shutil.rmtree(self.folder / "project")
+        self.assertEqual(sorted(os.listdir(bundle / "files")), ["empty", "first", "flag", "start"])
+        record = json.loads((bundle / "environment.json").read_text())
+        self.assertTrue(any(name.endswith("libc.so.6") for name in record["file"]))
+        self.assertNotIn("warning", self.mesh("replay", "moved/shrunk.mesh", status=1))
+
+        # No list of files shows that a program is no longer executable.
+        (self.folder / "tools/server").chmod(0o600)
+        self.assertIn("this run differs", self.mesh("replay", "moved/shrunk.mesh", status=None))
+        (self.folder / "tools/server").chmod(0o700)
+        with open(self.folder / "tools/server", "ab") as server:
+            server.write(b"\0")
+        record["processor feature"]["avx9"] = "present"
+        (bundle / "environment.json").write_text(json.dumps(record))
+        os.environ["NODE_PATH"] = "/new"
+        text = self.mesh("replay", "moved/shrunk.mesh", status=1)
+        differences = [line.split(":")[0].strip() for line in text.splitlines() if line.endswith(" there")]
+        expected = [f"file {self.folder}/tools/server", "variable NODE_PATH", "processor feature avx9"]
+        self.assertEqual(differences, expected)
+        (bundle / "environment.json").write_text("{")
+        self.assertIn("is damaged", self.mesh("replay", "moved/shrunk.mesh", status=None))
