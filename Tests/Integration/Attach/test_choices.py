@@ -91,6 +91,7 @@ class ChoiceTests(ClusterTest):
         self.await_log("a", "is not known to be the same database")
         self.execute("a", "ALTER TABLE tags ADD COLUMN colour")
         self.await_rows("SELECT name FROM tags", [("b",)])
+        self.await_log("a", "has the same file name and schema, so it counts as a replica")
         self.stop("a")
         self.execute("a", "CREATE TABLE cache (a); INSERT INTO tags (name) VALUES ('a')")
         self.attach_by_file_name("a")

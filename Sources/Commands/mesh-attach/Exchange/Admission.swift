@@ -11,10 +11,17 @@ struct Admission {
     private var held: [NodeID: [String: String]] = [:]
     /// The locations of the active strangers, as of the last review.
     private(set) var strangers: [String] = []
+    /// The locations of those that the last review admitted for their schema alone.
+    private(set) var lookalikes: [String] = []
 
     static func notice(of location: String) -> String {
         "\(location) has the same name, but is not known to be the same database, so nothing is exchanged with it; "
             + "if it is, give both the same --name, and if it is not, give one of them another"
+    }
+
+    static func lookalikeNotice(of location: String) -> String {
+        "\(location) has the same file name and schema, so it counts as a replica, and its rows are merged; "
+            + "separate installations need different values of --name"
     }
 
     var isHolding: Bool { !held.isEmpty }
@@ -32,13 +39,17 @@ struct Admission {
     /// - Parameter own: The current status of this database, whose author ID is `id`.
     mutating func review(own: PeerProgress, id: NodeID, at now: UInt64) -> [(key: String, value: String)] {
         var released: [(key: String, value: String)] = []
-        strangers = []
+        (strangers, lookalikes) = ([], [])
         for (author, values) in held.sorted(by: { $0.key < $1.key }) {
             let text = values["\(author.rawValue)"]
             let status: PeerProgress? = text.flatMap { Base64Codec.decode($0) }
             // The batches of a build whose status is unreadable cannot be merged either, and `Peers` reports it.
             let isUnreadable = text != nil && status == nil
-            if isUnreadable || own.progress[author] > .zero || status.map({ Self.areRelated(own, id, $0) }) == true {
+            let isKnown = own.progress[author] > .zero || status.map { Self.areRelated(own, id, $0) } == true
+            // Released command lines join replicas by nothing else.
+            let isAlike = status.map { !Set(own.schemas).isDisjoint(with: $0.schemas) } == true
+            if isUnreadable || isKnown || isAlike {
+                if let status, !isKnown, status.origin != own.origin { lookalikes.append("\(status.location)") }
                 admitted.insert(author)
                 held[author] = nil
                 released += values.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
@@ -49,14 +60,14 @@ struct Admission {
         return released
     }
 
-    /// Two databases are related if they share a change, have had the same schema, or were both given the name.
+    /// Two databases are related if they share a change, or were both given the name.
     private static func areRelated(_ own: PeerProgress, _ id: NodeID, _ other: PeerProgress) -> Bool {
         if other.progress[id] > .zero || own.progress.intersection(with: other.progress) != SyncProgress() {
             return true
         }
         // Other formats do not say how they came by their name.
         let isChosen = other.hasChosenName || other.format != PeerProgress.currentFormat
-        return own.hasChosenName && isChosen || !Set(own.schemas).isDisjoint(with: other.schemas)
+        return own.hasChosenName && isChosen
     }
 
     /// Forgets the held keys after a reconnect, which delivers all current ones again.

@@ -102,6 +102,7 @@ final class Exchange {
         own.progress = try database.progress
         for (key, value) in admission.review(own: own, id: id, at: Clocks.unixTime) { read(key, value) }
         for location in admission.strangers { printOnce(Admission.notice(of: location)) }
+        for location in admission.lookalikes { printOnce(Admission.lookalikeNotice(of: location)) }
     }
 
     /// Returns a status with the current facts by which other databases recognize this one.
