@@ -1,4 +1,4 @@
-// Repeats a call beside blocked threads: calls futex|tcp|handler BLOCKED ROUNDS.
+// Repeats a call beside blocked threads: calls futex|tcp|locks|handler BLOCKED ROUNDS.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <linux/filter.h>
@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/sem.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -35,6 +36,11 @@ static void *wait_for_a_day(void *unused) {
     return unused;
 }
 
+static void *wait_for_semaphore(void *set) {
+    semop((long)set, &(struct sembuf){.sem_op = -1}, 1);
+    return NULL;
+}
+
 static void ignore(int signal) { (void)signal; }
 
 // Makes each futex call raise a signal, whose handler stands for one that emulates the call.
@@ -54,9 +60,11 @@ int main(int count, char **words) {
     if (count != 4) return 2;
     pthread_t thread;
     int ends[2], word = 0, uses_tcp = !strcmp(words[1], "tcp");
+    int set = strcmp(words[1], "locks") ? -1 : semget(IPC_PRIVATE, 1, 0600);
     for (int index = 0; index < atoi(words[2]) + uses_tcp; index++) {
-        if (index % 2 == 0) connect_pair(ends);
-        if (pthread_create(&thread, NULL, index % 2 == 0 ? echo : wait_for_a_day, (void *)(long)ends[1])) abort();
+        if (set < 0 && index % 2 == 0) connect_pair(ends);
+        void *(*wait)(void *) = set >= 0 ? wait_for_semaphore : index % 2 == 0 ? echo : wait_for_a_day;
+        if (pthread_create(&thread, NULL, wait, (void *)(long)(set < 0 ? ends[1] : set))) abort();
     }
     usleep(100000);
     if (!strcmp(words[1], "handler")) handle_in_process();
@@ -64,5 +72,5 @@ int main(int count, char **words) {
         if (!uses_tcp) syscall(SYS_futex, &word, FUTEX_WAKE_PRIVATE, 1);
         if (uses_tcp && (write(ends[0], &word, 1) != 1 || read(ends[0], &word, 1) != 1)) abort();
     }
-    return 0;
+    return set >= 0 && semctl(set, 0, IPC_RMID);
 }

@@ -55,8 +55,6 @@ extension Tracer {
         }
         if count == 0 {
             (thread.call.signalMask, thread.call.restarts) = (thread.readWord(thread[.maskAndSize]), false)
-            // A hang-up that `select` does not report would wake the thread again and again.
-            let wait = ready.contains { $0 != 0 } ? Wait.anything : wait
             let outcome = block(thread, wait, until: deadline(after: thread.timeout), timeoutResult: 0)
             if case .wait = outcome { return outcome }
         }
@@ -65,14 +63,19 @@ extension Tracer {
         return .result(count)
     }
 
-    /// Returns the events of each of a thread's descriptors, and the wait for any of them.
+    /// Returns the events of each of a thread's descriptors, and the wait for those that have none.
+    ///
+    /// A hang-up that `select` does not report would otherwise wake the thread again and again.
     private func readiness(of interests: [(number: Int, events: Int)], _ thread: TracedThread) -> ([Int], Wait) {
         let files = interests.map { $0.number < 0 ? nil : thread.descriptor($0.number) }
         var entries = zip(files, interests).map { PollEntry($0?.number ?? -1, $1.events) }
         entries.poll()
         return (
             files.indices.map { files[$0] == nil && interests[$0].number >= 0 ? PollEvent.invalid : entries[$0].ready },
-            .descriptors(zip(files, interests).compactMap { file, interest in file.map { ($0, interest.events) } })
+            .descriptors(
+                files.indices.compactMap { index in
+                    entries[index].ready == 0 ? files[index].map { ($0, interests[index].events) } : nil
+                })
         )
     }
 

@@ -82,7 +82,7 @@ extension Tracer {
             case .lastExit: "for the other threads to end"
             case .nothing where thread.call.deadline != nil: "for a timer"
             case .nothing, .signal: "for a signal"
-            case .anything, .fileLock, .sync: "in \(thread.callText)"
+            case .memory, .anything, .fileLock, .sync: "in \(thread.callText)"
             }
         return "waits \(subject)" + (thread.call.deadline == nil || subject == "for a timer" ? "" : ", with a timeout")
     }

@@ -136,7 +136,7 @@ extension Tracer {
     }
 
     private func block(_ thread: TracedThread, in round: [UInt64]) {
-        (thread.call, thread.idleRound, thread.wait) = (PendingCall(number: nil), round, .anything)
+        (thread.call, thread.idleRound, thread.wait) = (PendingCall(number: nil), round, .memory)
     }
 
     /// Lets a thread that has blocked in a loop make one more round; with `done`, it has blocked again.

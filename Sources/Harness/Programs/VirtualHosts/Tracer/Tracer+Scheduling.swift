@@ -65,20 +65,27 @@ extension Tracer {
     var nextDeadline: Int? {
         var next = min(
             network.nextDeadline, queues.deadlines.next(epoch: clock.epoch), timerDeadlines.next(epoch: clock.epoch),
-            setupEnd ?? .max)
+            queues.retrying.deadline, setupEnd ?? .max)
         for thread in queues.unblocked where thread.lateUntil > now { next = min(next, thread.lateUntil) }
         return next < Time.never - clock.epoch ? next : nil
     }
 
-    /// Lets the threads that wait for ``Wait/anything`` try again.
-    func noteProgress() { for thread in queues.retrying { thread.wait = nil } }
+    /// Notes that a thread may change memory, or do something else without a stop.
+    func noteProgress() {
+        for thread in queues.spinning { thread.wait = nil }
+        queues.retrying.noteStep(at: now)
+    }
 
     /// Lets the threads run whose waits have ended.
     private func wakeThreads() {
         fireTimers()
         if setupEnd ?? .max <= now { reportReusedSetup() }
-        if network.fireTimers(at: now) { mayHaveChangedFiles = true }
+        if network.fireTimers(at: now) {
+            mayHaveChangedFiles = true
+            queues.retrying.noteStep(at: now)
+        }
         while let thread = queues.deadlines.takeDue(at: now, epoch: clock.epoch) { thread.wait = nil }
+        if queues.retrying.deadline <= now { queues.retrying.wakeFirst(at: now) }
         guard mayHaveChangedFiles else { return }
         streams.pumpInput()
         queues.descriptors.wakeReady(changes: files.changes.descriptor, service: serviceFiles)

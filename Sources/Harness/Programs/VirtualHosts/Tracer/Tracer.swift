@@ -162,7 +162,9 @@ final class Tracer {
         case .resetConnections: network.resetConnections(at: now)
         case .reuseSetup: reuseSetup()
         case .endSetup: endSetup()
-        case .packet(let packet): network.receive(packet, at: now)
+        case .packet(let packet):
+            network.receive(packet, at: now)
+            queues.retrying.noteStep(at: now)
         case .input(let bytes): provideInput(bytes)
         case .completeSync(let number): completeSync(number)
         case .kill: killAll()

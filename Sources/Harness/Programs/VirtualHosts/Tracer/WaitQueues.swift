@@ -8,6 +8,8 @@ enum Wait {
     case child
     /// Any signal, even a blocked one.
     case signal
+    /// A change of memory, for which the thread spins.
+    case memory
     /// Whatever another thread may do without a stop, such as releasing a lock.
     case anything
     /// The same for `flock`; of the threads that want one lock, none can get it unless the first can.
@@ -21,7 +23,8 @@ enum Wait {
 
     var isInterruptible: Bool {
         switch self {
-        case .nothing, .descriptors, .reading, .futex, .child, .signal, .anything, .fileLock, .input: true
+        case .nothing, .descriptors, .reading, .futex, .child, .signal, .memory, .anything, .fileLock, .input:
+            true
         case .sync, .vfork, .lastExit: false
         }
     }
@@ -46,7 +49,8 @@ final class WaitQueues {
 
     private(set) var unblocked: [TracedThread] = []
     /// Those that wait for ``Wait/anything``, and the first for each ``Wait/fileLock(_:operation:)``.
-    private(set) var retrying: [TracedThread] = []
+    let retrying: RetryQueue = RetryQueue()
+    private(set) var spinning: [TracedThread] = []
     var deadlines: DeadlineQueue<TracedThread> = DeadlineQueue()
     let descriptors: DescriptorWaits
     private var queues: [Cause: [TracedThread]] = [:]
@@ -68,12 +72,13 @@ final class WaitQueues {
         case .reading(let file, let id):
             if readers[id] == nil { descriptors.add(thread, [(file, PollEvent.readable)]) }
             readers[id, default: []].append((thread, file))
-        case .anything: retrying.insertInOrder(thread)
+        case .memory: spinning.insertInOrder(thread)
+        case .anything: retrying.add(thread, hasTried: true)
         case .futex(_, _, isShared: true): sharedFutexWaiters.insertInOrder(thread)
         case _: break
         }
         guard let cause = Self.cause(of: wait, thread) else { return }
-        change(cause) { $0.insertInOrder(thread) }
+        change(cause, for: thread) { $0.insertInOrder(thread) }
     }
 
     func leave(_ thread: TracedThread) {
@@ -91,19 +96,23 @@ final class WaitQueues {
             } else {
                 readers[id] = nil
             }
-        case .anything: retrying.removeInOrder(thread)
+        case .memory: spinning.removeInOrder(thread)
+        case .anything: retrying.remove(thread)
         case .futex(_, _, isShared: true): sharedFutexWaiters.removeInOrder(thread)
         case _: break
         }
         guard let cause = Self.cause(of: wait, thread) else { return }
-        change(cause) { $0.removeInOrder(thread) }
+        change(cause, for: thread) { $0.removeInOrder(thread) }
     }
 
-    private func change(_ cause: Cause, _ body: (inout [TracedThread]) -> Void) {
+    private func change(_ cause: Cause, for thread: TracedThread, _ body: (inout [TracedThread]) -> Void) {
         var queue: [TracedThread] = queues.removeValue(forKey: cause) ?? []
-        if case .fileLock = cause, let first = queue.first { retrying.removeInOrder(first) }
+        let former: TracedThread? = queue.first
         body(&queue)
-        if case .fileLock = cause, let first = queue.first { retrying.insertInOrder(first) }
+        if case .fileLock = cause, queue.first !== former {
+            if let former { retrying.remove(former) }
+            if let first = queue.first { retrying.add(first, hasTried: first === thread) }
+        }
         if !queue.isEmpty { queues[cause] = queue }
     }
 
@@ -114,7 +123,7 @@ final class WaitQueues {
         case .fileLock(let file, let operation): .fileLock(file, operation: operation)
         case .child: .child
         case .input: .input
-        case .nothing, .descriptors, .reading, .signal, .anything, .vfork, .lastExit: nil
+        case .nothing, .descriptors, .reading, .signal, .memory, .anything, .vfork, .lastExit: nil
         }
     }
 }
