@@ -2,10 +2,12 @@
 
 import datetime
 import pathlib
+import random
 import re
 import socket
 import subprocess
 import tempfile
+import time
 
 from programs import sockets
 from support import HERE, MESH, MeshTest
@@ -124,13 +126,31 @@ class MachineTests(MeshTest):
         self.assertIn("nr_free_pages 0\n", text)
         self.assertNotIn("warning", text)
 
-    def test_the_files_of_a_host_never_show_the_real_date(self):
-        script = "stat -c %Y /etc/hosts /etc/passwd; test -e a || cp -p /bin/cat a; stat -c %Y a; sleep 9"
-        faults = "timeline\n  at 1s bit-rot on n1\n  at 2s crash n1 for 1ms"
-        self.scenario(f'  run process "{script}"\n{faults}')
-        expected = ["1600000000", "1600000000", str(int(pathlib.Path("/bin/cat").stat().st_mtime))] * 2
-        for seed in range(10):
-            self.assertEqual(self.lines(seed=seed), expected)
+    def test_generated_files_and_faults_never_show_the_real_date(self):
+        steps = [
+            "echo a >> {0}", "mkdir {0}", "ln -s a {0}", "cp -p /bin/cat {0}", "mv a {0}", "mkfifo {0}.pipe",
+            "chmod 700 {0}", "truncate -s 9 {0}", "ln a {0}", "sync",
+        ]
+        faults = [
+            "bit-rot on n1", "crash n1 for 1ms", "crash n1 losing unsynced for 1ms", "crash n1 wiped for 1ms",
+            "save disk on n1", "roll back disk on n1",
+        ]
+        listing = "find . /tmp /etc/hosts /etc/passwd /etc/resolv.conf /dev/null -maxdepth 1 -printf '%p %T@ %A@ %C@\\\\n'"
+        start = time.time() - 60
+        for seed in range(12):
+            choose = random.Random(seed)
+            places = ["a", "b", "c", "/tmp/a"]
+            setup, script = ("; ".join(choose.choice(steps).format(choose.choice(places)) for _ in range(8)) for _ in "ab")
+            body = f'  setup "({setup}) 2>/dev/null; :"\n  run process "({script}) 2>/dev/null; {listing}; sleep 9"\ntimeline'
+            body += "".join(f"\n  at {second}s {choose.choice(faults)}" for second in (1, 2, 3))
+            self.scenario(body + "\n  at 4s crash n1 for 1ms")
+            lines = self.lines(seed=seed)
+            self.assertGreater(len(lines), 10)
+            self.assertEqual([line for line in lines if max(map(float, line.split()[1:])) > start], [], body)
+
+    def test_a_limit_of_processor_time_is_reported(self):
+        self.assertIn("limits its processor time", self.mesh("run", "--", "sh", "-c", "ulimit -t 5"))
+        self.assertEqual(self.mesh("run", "--", "sh", "-c", "ulimit -t; ulimit -t unlimited"), "unlimited\n")
 
     def test_a_process_has_its_start_and_its_state(self):
         script = "sleep 5; sleep 9 & kill -STOP $!; sleep 1; cut -d' ' -f3,22 /proc/$!/stat; grep State /proc/$$/status"

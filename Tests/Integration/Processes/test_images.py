@@ -6,6 +6,7 @@ import json
 import os
 import pathlib
 import random
+import re
 import shutil
 import subprocess
 import tarfile
@@ -122,20 +123,24 @@ class ImageTests(MeshTest):
             if kind == "folder" and path.count("/") < 3:
                 self.fill(layer, path, model, choose, link)
 
-    def test_volumes_are_on_the_disk_and_other_changes_are_in_memory(self):
-        for folder in ["data", "tmp/data", "run/data", "var/tmp/data", "etc/a/data"]:
-            with self.subTest(folder):
-                self.check_volume(folder)
-
-    def check_volume(self, folder):
-        layer = {**self.base, f"{folder}/old": b"x", "srv": f"/{folder}", "etc/own": b"", "run/server": None}
-        command = '  run process "list /srv/old /srv/new /etc/new /run/server/new"\n'
-        faults = "timeline\n  at 1s crash n1 for 1ms\n  at 2s crash n1 losing unsynced for 1ms"
-        faults += "\n  at 3s crash n1 wiped for 1ms\n  at 4s roll back disk on n1"
-        self.use(image([layer], Volumes={"/srv": {}}, Env=["COLOUR=red"]), command + faults)
-        lines = [line.split() for line in self.lines()]
-        self.assertEqual({line[2] for line in lines}, {"red"})
-        self.assertEqual("".join(line[1][0] for line in lines), "pmmm" + "pppp" + "ppmm" + "pmmm" + "pmmm")
+    def test_generated_volumes_are_on_the_disk_and_other_changes_are_in_memory(self):
+        folders = ["data", "data/in", "tmp/data", "run/data", "var/tmp/data", "etc/a/data", "etc/a"]
+        faults = ["crash n1 for 1ms", "crash n1 losing unsynced for 1ms", "crash n1 wiped for 1ms", "roll back disk on n1"]
+        for seed in range(14):
+            choose = random.Random(seed)
+            volumes, plan = choose.sample(folders, choose.randint(1, 3)), choose.choices(faults, k=4)
+            layer = {**self.base, **{f"{folder}/old": b"x" for folder in folders}, "srv": f"/{volumes[0]}"}
+            paths = [f"/{folder}/{name}" for folder in folders for name in ("old", "new")]
+            timeline = "".join(f"\n  at {second}s {fault}" for second, fault in enumerate(plan, 1))
+            content = image([layer], Volumes={f"/{name}": {} for name in ["srv", *volumes[1:]]}, Env=["COLOUR=red"])
+            self.use(content, f'  run process "list {" ".join(paths)}"\ntimeline{timeline}')
+            durable = [path for path in paths if any(path.startswith(f"/{volume}/") for volume in volumes)]
+            expected = [
+                f"{path} {'present' if path.endswith('old') or path in kept else 'missing'} red"
+                for kept in [[], *([paths, durable, [], []][faults.index(fault)] for fault in plan)]
+                for path in paths
+            ]
+            self.assertEqual(self.lines(), expected, f"{volumes} {plan}")
 
     def test_a_power_failure_undoes_what_was_not_synced_in_a_volume(self):
         script = "cd /data; test -L /data; echo $? * $(cat a ../beside); echo 1 > a; sync; echo 2 > a; : > b; sleep 9"
@@ -169,6 +174,43 @@ class ImageTests(MeshTest):
 
 
 class BundleTests(MeshTest):
+    def fill(self, folder, choose):
+        """Makes files, folders and links to both, and returns the paths of the files and of the folders."""
+        files, folders = [], ["."]
+        (self.folder / folder).mkdir()
+        for number in range(12):
+            path, kind = f"{choose.choice(folders)}/e{number}", choose.choice(["file", "folder", "link"])
+            place, target = self.folder / folder / path, choose.choice(files + folders)
+            if kind == "link":
+                place.symlink_to(os.path.relpath((self.folder / folder / target).resolve(), place.parent.resolve()))
+            else:
+                place.mkdir() if kind == "folder" else place.write_text(f"echo {number}\n")
+            (folders if place.is_dir() else files).append(path)
+        return files, folders
+
+    def test_a_generated_bundle_replays_without_its_project_and_names_a_changed_file(self):
+        for seed in range(8):
+            choose = random.Random(seed)
+            (files, folders), (tools, _) = self.fill("project", choose), self.fill("tools", choose)
+            uses = [f"{choose.choice(['sh', 'cat', 'test -f', 'test -r', 'stat -Lc %s'])} {path}" for path in files]
+            uses += [f"{choose.choice(['test -d', 'ls'])} {path}" for path in folders]
+            tool = self.folder / "tools" / choose.choice(tools)
+            script = " && ".join(["cd $MESH_FILES", *choose.sample(uses, 4), f"cat {tool}", "exit 1"])
+            self.scenario(f'  files "project"\n  run process "{script}; sleep 9"')
+            self.mesh("fuzz", "test.mesh", "--seeds", "1+1", "--out", "out", status=1)
+            next((self.folder / "out").glob("*/environment.json")).parent.rename(self.folder / "moved")
+            shutil.rmtree(self.folder / "project")
+            text = self.mesh("replay", "moved/shrunk.mesh", status=None)
+            # A bundle lacks the files that a run has only listed or asked `access` about.
+            if not re.search("test -r|ls ", script) or "this run differs" not in text:
+                self.assertNotIn("warning", text, script)
+                self.assertIn("exit", text)
+            tool.unlink()
+            tool.symlink_to("/etc/debian_version") if choose.random() < 0.5 else tool.write_text("other")
+            self.assertRegex(self.mesh("replay", "moved/shrunk.mesh", status=None), f"file {self.folder}/tools/.* there")
+            for name in ("out", "moved", "tools"):
+                shutil.rmtree(self.folder / name)
+
     def test_a_moved_bundle_replays_and_names_what_differs(self):
         for name in ("project", "tools"):
             (self.folder / name).mkdir()

@@ -50,15 +50,22 @@ class SetupTests(MeshTest):
             lines = self.lines()
             self.assertEqual(lines, lines[:1] * 4, script)
 
-    def test_a_setup_notices_what_the_timeline_does_meanwhile(self):
-        setup = "echo a > log; sleep 2; date +%S >> log"
-        for line, expected in [
-            ('run "echo b >> log" on n1', ["a", "b", "42"]),
-            ("clock n1 jump 5s", ["a", "47"]),
-            ("pause n1 for 3s", ["a", "44"]),
-        ]:
-            self.prepare(setup, f"timeline\n  at 1s {line}", "cat log; sleep 9")
-            self.assertEqual(self.lines(), expected)
+    def test_a_generated_timeline_does_the_same_to_a_setup_that_could_be_reused(self):
+        setup = "echo a > log; sleep 2; date +%S >> log; sync"
+        lines = [
+            'run "echo b >> log" on n1', "clock n1 jump 5s", "pause n1 for 1.9s", "crash n1 for 200ms",
+            "crash n1 losing unsynced for 200ms", "crash n1 wiped for 200ms", "save disk on n1", "roll back disk on n1",
+        ]
+        for seed in range(24):
+            choose, results = random.Random(seed), []
+            times = sorted(choose.sample([300, 900, 1500, 2600], choose.randint(1, 2)))
+            timeline = "timeline" + "".join(f"\n  at {time}ms {choose.choice(lines)}" for time in times)
+            # A file in /tmp keeps the second setup from being reused.
+            for addition in ("", "; : > /tmp/x"):
+                self.prepare(setup + addition, timeline, "cat log; sleep 9")
+                results.append([(round(time, 1), line) for time, _, line in self.output(status=None)])
+            self.assertEqual(results[0], results[1], timeline)
+            self.assertTrue(results[0], timeline)
 
     def test_a_setup_that_leaves_more_than_a_disk_runs_with_each_seed(self):
         for addition, check in [

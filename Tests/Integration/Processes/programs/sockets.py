@@ -7,8 +7,10 @@ import contextlib
 import errno
 import fcntl
 import os
+import pathlib
 import random
 import select
+import signal
 import socket
 import struct
 import sys
@@ -19,6 +21,11 @@ import time
 PROGRAMS = []
 V4, V6 = socket.AF_INET, socket.AF_INET6
 ADDRESSES = {V4: ["0.0.0.0", "127.0.0.1"], V6: ["::", "::1", "::ffff:127.0.0.1"]}
+BOUNDED_OPTIONS = [
+    (socket.IPPROTO_IP, socket.IP_TTL), (socket.IPPROTO_TCP, socket.TCP_KEEPIDLE),
+    (socket.IPPROTO_TCP, socket.TCP_KEEPINTVL), (socket.IPPROTO_TCP, socket.TCP_KEEPCNT),
+    (socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT),
+]
 
 
 def program(function):
@@ -121,6 +128,76 @@ def generated_states_of_a_connection():
             # Linux shows a side that has shut down first in two states, by the delay of an acknowledgement.
             steps += [ends[side].getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1) for side in writers]
         print(*steps)
+
+
+@program
+def generated_calls_in_any_state():
+    """A socket that never blocks gets any call, whether it is new, bound, listening, connected, refused or shut."""
+    for seed in range(int(os.environ.get("MESH_SOCKET_SEEDS", "120"))):
+        choose, steps = random.Random(seed), [seed]
+        kind = choose.choice([socket.SOCK_STREAM, socket.SOCK_STREAM, socket.SOCK_DGRAM])
+        with socket.socket(V4, kind | socket.SOCK_NONBLOCK) as end, socket.socket(V4, kind) as server:
+            server.bind(("127.0.0.1", 0))
+            outcome(server.listen)
+            level, option = choose.choice(BOUNDED_OPTIONS)
+            calls = [
+                (end.bind, ("127.0.0.1", 0)), (end.listen,), (end.accept,), (end.send, b"a"), (end.recv, 1),
+                (end.connect, server.getsockname()), (end.connect, server.getsockname()),
+                (end.connect, ("127.0.0.1", 9)), (end.getsockopt, socket.SOL_SOCKET, socket.SO_ERROR),
+                (end.shutdown, choose.randrange(4)), (end.setsockopt, level, option, choose.choice([-2, 0, 9, 40_000])),
+            ]
+            for _ in range(6):
+                call = choose.choice(calls)
+                steps += [call[0].__name__, outcome(*call)]
+                time.sleep(0.001)
+                # Mesh reports the further use of a stream that was refused, or shut without a connection.
+                is_idle = kind == socket.SOCK_STREAM and outcome(end.getpeername) == "ENOTCONN"
+                if is_idle and (call[0] == end.shutdown or call[0] == end.connect and steps[-1] != "EINPROGRESS"):
+                    break
+                if is_idle and call[0] == end.connect:
+                    calls[0] = (end.accept,)
+            if kind == socket.SOCK_STREAM and end.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN):
+                steps.append([len(ready) for ready in select.select([end], [end], [], 0)])
+        print(*steps)
+
+
+@program
+def generated_waits_for_locks():
+    """Processes wait for overlapping ranges of files, which their holders release by a call, a close or an exit."""
+    for seed in range(6):
+        choose, children = random.Random(seed), []
+        for name in "abc":
+            with open(name, "wb") as file:
+                file.write(bytes(4))
+        for _ in range(20):
+            name, start, end = choose.choice("abc"), choose.randrange(3), choose.choice(["unlock", "close", "exit"])
+            if child := os.fork():
+                children.append(child)
+                continue
+            file = os.open(name, os.O_RDWR)
+            fcntl.lockf(file, fcntl.LOCK_EX, 2, start)
+            counts = os.pread(file, 2, start)
+            time.sleep(0.002)
+            os.pwrite(file, bytes(count + 1 for count in counts), start)
+            if end != "exit":
+                fcntl.lockf(file, fcntl.LOCK_UN, 2, start) if end == "unlock" else os.close(os.dup(file))
+                signal.pause()
+            os._exit(0)
+        while sum(sum(pathlib.Path(name).read_bytes()) for name in "abc") < 40:
+            time.sleep(0.5)
+        print(seed, [pathlib.Path(name).read_bytes().hex() for name in "abc"])
+        for child in children:
+            os.kill(child, signal.SIGKILL)
+            os.waitpid(child, 0)
+
+
+@program
+def a_peek_waits_for_all_bytes():
+    client, accepted = connection()
+    client.send(b"ab")
+    threading.Timer(0.05, client.send, [b"cd"]).start()
+    threading.Timer(0.1, client.close).start()
+    print([accepted.recv(count, socket.MSG_PEEK | socket.MSG_WAITALL) for count in (3, 5)])
 
 
 @program

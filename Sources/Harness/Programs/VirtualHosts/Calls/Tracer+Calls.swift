@@ -82,6 +82,11 @@ extension Tracer {
             let isOwn = thread[.kind].int32 >= 0
             let time = [UInt8](time: isOwn ? thread.process.processorTime : 0, unit: Time.microsecond)
             return .result(thread.write(time + [UInt8](zeros: 128), at: thread[.buffer]))
+        case .setrlimit, .prlimit64:
+            if thread[.buffer] != 0, thread.readWord(thread[.buffer]) != ResourceLimit.infinity {
+                reportLeak("limits its processor time, which the kernel measures in real time", by: thread)
+            }
+            return .pass
         case .times:
             let tick = 10 * Time.millisecond
             thread.write([UInt8](words: [thread.process.processorTime / tick, 0, 0, 0]), at: thread[.buffer])

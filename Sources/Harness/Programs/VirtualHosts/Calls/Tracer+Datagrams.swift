@@ -10,7 +10,11 @@ extension Tracer {
     func sendDatagram(_ socket: Socket, _ descriptor: Descriptor, _ transfer: Transfer, _ thread: TracedThread)
         -> Outcome
     {
-        guard transfer.name != 0 || socket.remote != nil else { return .result(Errno.destinationRequired) }
+        guard transfer.name != 0 || socket.remote != nil else {
+            // Linux gives the socket a port before it looks at the call.
+            _ = network.bind(socket, to: socket.anyAddress, at: now)
+            return .result(Errno.destinationRequired)
+        }
         let named: [UInt8] = thread.read(transfer.name, min(transfer.nameLength.int32, Endpoint.longestAddress))
         guard let destination = transfer.name == 0 ? socket.remote : Endpoint(socketAddress: named),
             socket.isIPv6 || !destination.isIPv6
@@ -19,6 +23,7 @@ extension Tracer {
             return .result(Errno.messageSize)
         }
         if let refusal = socket.takeRefusal(descriptor) { return .result(refusal) }
+        guard !socket.isWriteShut else { return .result(Errno.brokenPipe) }
         if transfer.flags.has(MessageFlag.more) { reportLeak("sends a datagram in parts", by: thread) }
         var header: Socket.DatagramHeader = socket.header(to: destination)
         var size: Int = socket.number(of: SocketOption.datagramSize)
@@ -58,7 +63,7 @@ extension Tracer {
     {
         if let refusal = socket.takeRefusal(descriptor) { return .result(refusal) }
         guard let header = socket.arrivals.first else {
-            if socket.isReadShut { return .result(0) }
+            if socket.isReadShut, descriptor.isBlocking, !transfer.flags.has(MessageFlag.dontWait) { return .result(0) }
             return waitUntilReady(descriptor, for: PollEvent.readable, flags: transfer.flags, thread)
         }
         let peek: Int = transfer.flags & MessageFlag.peek

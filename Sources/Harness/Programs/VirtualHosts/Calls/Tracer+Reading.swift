@@ -73,7 +73,9 @@ extension Tracer {
         case let socket as Socket:
             guard !transfer.flags.has(MessageFlag.errorQueue) else { return .result(Errno.again) }
             guard socket.isStream else { return readDatagram(socket, descriptor, transfer, thread) }
-            guard socket.remote != nil else { return .result(socket.takeError() ?? Errno.notConnected) }
+            guard socket.remote != nil else {
+                return .result(socket.takeError() ?? (socket.hasFailedToConnect ? 0 : Errno.notConnected))
+            }
             return readStream(descriptor, socket, transfer, thread)
         case let timer as TimerFile:
             bytes = timer.expirations > 0 ? [UInt8](words: [timer.expirations]) : nil
@@ -101,6 +103,13 @@ extension Tracer {
             let (result, bytes) = descriptor.receive(count: count, flags: peek)
             if result == Errno.again {
                 return waitUntilReady(descriptor, for: PollEvent.readable, flags: transfer.flags, thread)
+            }
+            // The descriptor stays readable, so it cannot tell of the rest.
+            if peek != 0, transfer.flags.has(MessageFlag.waitAll), (1..<max(count, 1)).contains(result),
+                descriptor.poll(PollEvent.peerClosed) == 0,
+                case .wait = waitUntilReady(descriptor, for: PollEvent.readable, flags: transfer.flags, thread)
+            {
+                return .wait(.anything)
             }
             guard result > 0 || thread.call.progress > 0 else {
                 return .result(socket.map { $0.takeError() ?? 0 } ?? result)

@@ -31,6 +31,9 @@ extension Tracer {
         guard option != SocketOption.isOnlyIPv6 || socket.local == nil else { return Errno.invalid }
         let value: [UInt8] = thread.read(thread[.buffer], min(thread[.count].int32, Self.optionLimit))
         guard value.count >= 4 || thread[.level].int32 != SocketOption.type >> 16 else { return Errno.invalid }
+        let number: Int = value.field(at: 0, size: 4).int32
+        guard SocketOption.ranges[option]?.contains(number) != false, option != SocketOption.timeToLive || number != 0
+        else { return Errno.invalid }
         socket.set(option, to: value)
         if option == SocketOption.sendBuffer { socket.shrinkBuffer(option, of: descriptor) }
         if socket.number(of: SocketOption.receiveMinimum) > 1 { reportLeak("sets SO_RCVLOWAT", by: thread) }

@@ -46,13 +46,21 @@ extension Tracer {
 
     private func use(_ socket: Socket, _ call: SystemCall, _ descriptor: Descriptor, _ thread: TracedThread) -> Outcome
     {
+        if [.bind, .listen, .connect].contains(call), socket.end == nil, socket.remote == nil,
+            !socket.hasFailedToConnect || call == .bind
+        {
+            reportLeak("uses a socket again after a failed connection or a shutdown", by: thread)
+            return .result(Errno.invalid)
+        }
         switch call {
         case .bind:
             return .result(thread.endpoint(for: socket).map { network.bind(socket, to: $0, at: now) } ?? Errno.noFamily)
-        case .listen: return .result(network.listen(socket, backlog: thread[.backlog].int32, at: now))
+        case .listen: return .result(network.listen(socket, descriptor, backlog: thread[.backlog].int32, at: now))
         case .connect: return connect(socket, descriptor, thread)
         case .accept, .accept4:
-            guard let backlog = socket.backlog else { return .result(Errno.invalid) }
+            guard let backlog = socket.backlog else {
+                return .result(socket.isStream ? Errno.invalid : Errno.notSupported)
+            }
             guard !backlog.isEmpty else { return waitUntilReady(descriptor, for: PollEvent.readable, thread) }
             let accepted = Socket(isStream: true, isIPv6: socket.isIPv6)
             let number = open(accepted, in: thread, flags: thread[.flags])
@@ -63,15 +71,7 @@ extension Tracer {
             network.accept(accepted, from: socket, descriptor, at: now)
             thread.write(accepted.remote, of: socket)
             return .result(number)
-        case .shutdown:
-            let side = thread[.operation].int32
-            let (reading, writing) = (side != Shutdown.writing, side != Shutdown.reading)
-            if reading { socket.isReadShut = true }
-            // Shutting a listener down ends the calls that wait in `accept`.
-            if socket.backlog != nil, reading { network.close(socket, at: now) }
-            if socket.isStream ? socket.remote != nil : reading && !writing { return .pass }
-            if !socket.isStream, reading { system(.shutdown, descriptor, Shutdown.reading) }
-            return .result(socket.remote == nil && socket.end != nil ? Errno.notConnected : 0)
+        case .shutdown: return shutDown(socket, descriptor, side: thread[.operation].int32)
         case .getsockname:
             thread.write(socket.local ?? socket.anyAddress, of: socket)
             return .result(0)
@@ -85,12 +85,34 @@ extension Tracer {
         }
     }
 
+    private func shutDown(_ socket: Socket, _ descriptor: Descriptor, side: Int) -> Outcome {
+        guard (Shutdown.reading...Shutdown.both).contains(side) else { return .result(Errno.invalid) }
+        let (reading, writing) = (side != Shutdown.writing, side != Shutdown.reading)
+        if socket.backlog != nil {
+            // This ends the calls that wait in `accept`.
+            if reading { network.close(socket, at: now) }
+            return .result(0)
+        }
+        if socket.isStream, socket.remote == nil || socket.wasReset { return .result(Errno.notConnected) }
+        if reading { socket.isReadShut = true }
+        if !socket.isConnecting { socket.isConnectionUnconfirmed = false }
+        if socket.isStream { return .pass }
+        if reading { system(.shutdown, descriptor, Shutdown.reading) }
+        if writing { socket.isWriteShut = true }
+        return .result(socket.remote == nil ? Errno.notConnected : 0)
+    }
+
     private func connect(_ socket: Socket, _ descriptor: Descriptor, _ thread: TracedThread) -> Outcome {
         if !thread.call.isRetry {
             let endpoint = thread.endpoint(for: socket)
             guard socket.isStream else { return .result(network.connectDatagrams(socket, to: endpoint)) }
             guard let endpoint else { return .result(Errno.noFamily) }
             if socket.isConnecting { return .result(Errno.already) }
+            if socket.backlog != nil { return .result(Errno.connected) }
+            if socket.hasFailedToConnect {
+                socket.isConnectionUnconfirmed = false
+                return .result(socket.takeError() ?? Errno.aborted)
+            }
             if let error = socket.takeError() { return .result(error) }
             if socket.remote != nil {
                 // A connection that was made in the background is confirmed once.

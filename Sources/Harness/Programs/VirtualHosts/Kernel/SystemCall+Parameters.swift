@@ -160,7 +160,8 @@ extension SystemCall {
         case .sched_getaffinity, .sched_setaffinity: [.thread, .count, .buffer]
         case .getcpu: [.buffer, .otherBuffer]
         case .sysinfo, .times: [.buffer]
-        case .getrusage: [.kind, .buffer]
+        case .getrusage, .setrlimit: [.kind, .buffer]
+        case .prlimit64: [.process, .kind, .buffer]
         case .mincore: [.memory, .count, .buffer]
         case _: []
         }

@@ -62,13 +62,14 @@ final class Network {
         return 0
     }
 
-    func listen(_ socket: Socket, backlog: Int, at now: Int) -> Int {
+    func listen(_ socket: Socket, _ descriptor: Descriptor, backlog: Int, at now: Int) -> Int {
         guard socket.isStream else { return Errno.notSupported }
-        guard socket.remote == nil else { return Errno.invalid }
+        guard socket.remote == nil, socket.end != nil else { return Errno.invalid }
         if socket.local == nil { _ = bind(socket, to: socket.anyAddress, at: now) }
         guard let local = socket.local,
             socket.backlog != nil || !ports.isTaken(local, for: socket, links.values, at: now)
         else { return Errno.addressInUse }
+        if socket.backlog == nil { descriptor.makeUnwritable() }
         socket.backlog = socket.backlog ?? []
         socket.backlogSize = backlog < 0 ? Socket.backlogLimit : min(backlog, Socket.backlogLimit)
         return 0
@@ -93,8 +94,7 @@ final class Network {
     func connect(_ socket: Socket, _ descriptor: Descriptor, to endpoint: Endpoint, at now: Int) -> Int {
         guard socket.backlog == nil, socket.end != nil else { return Errno.invalid }
         guard let (source, destination) = route(from: socket, to: endpoint) else { return Errno.noNetwork }
-        // A Unix socket is writable while at most a quarter of its buffer is in use.
-        socket.filler = descriptor.send([UInt8](zeros: descriptor.option(SocketOption.sendBuffer).field(at: 0) / 4 + 1))
+        socket.filler = descriptor.makeUnwritable()
         connectionCount += 1
         attach(
             addLink(from: source, to: destination, number: connectionCount, for: socket, at: now), to: socket, at: now)
@@ -316,5 +316,13 @@ final class Network {
             link.hasDeliveredEnd = true
             system(.shutdown, end, Shutdown.writing)
         }
+    }
+}
+
+extension Descriptor {
+    /// Returns the bytes that it has sent; a Unix socket is writable while at most a quarter of its buffer is in use.
+    @discardableResult
+    fileprivate func makeUnwritable() -> Int {
+        send([UInt8](zeros: option(SocketOption.sendBuffer).field(at: 0) / 4 + 1))
     }
 }

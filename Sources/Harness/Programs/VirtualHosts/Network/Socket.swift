@@ -42,6 +42,8 @@ final class Socket: VirtualFile {
     var error: Int?
     var wasReset: Bool = false
     var isReadShut: Bool = false
+    /// Only for UDP; the pair of a stream knows it.
+    var isWriteShut: Bool = false
     var isConnectionUnconfirmed: Bool = false
 
     init(isStream: Bool, isIPv6: Bool) { (self.isStream, self.isIPv6) = (isStream, isIPv6) }
@@ -49,6 +51,9 @@ final class Socket: VirtualFile {
     override var pairType: Int { isStream ? SocketKind.stream : SocketKind.packets }
 
     var isConnecting: Bool { link?.tcp.state == .connecting }
+
+    /// Whether a connection has failed in the background, which no further `connect` has been told yet.
+    var hasFailedToConnect: Bool { isConnectionUnconfirmed && end == nil && remote == nil }
 
     var isBacklogFull: Bool { backlog?.count ?? 0 > backlogSize }
     /// The address of a socket that is not bound.

@@ -54,6 +54,12 @@ enum SocketOption {
         0x6_001f: "TCP_ULP", 0x11_0001: "UDP_CORK",
     ]
 
+    /// The values that Linux accepts.
+    static let ranges: [Int: ClosedRange<Int>] = [
+        timeToLive: -1...255, unicastHops: -1...255, trafficClass: -1...255, keepIdle: 1...32_767,
+        keepInterval: 1...32_767, keepCount: 1...127, userTimeout: 0...Int(Int32.max),
+    ]
+
     static func isKnown(_ option: Int) -> Bool { simulated[option] ?? ignored[option] != nil }
 
     static func name(of option: Int) -> String {

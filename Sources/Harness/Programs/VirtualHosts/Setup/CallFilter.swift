@@ -11,7 +11,7 @@ enum CallFilter {
         .umask, .chmod, .fchmod, .fchmodat, .fchmodat2, .chown, .fchown, .lchown, .fchownat, .getuid, .geteuid, .getgid,
         .getegid, .getresuid, .getresgid, .getgroups, .setuid, .setgid, .setreuid, .setregid, .setresuid, .setresgid,
         .setgroups, .setfsuid, .setfsgid, .capget, .capset, .getppid, .getpgrp, .getpgid, .getsid, .setpgid, .setsid,
-        .getrlimit, .setrlimit, .prlimit64, .getpriority, .setpriority, .ioprio_get, .ioprio_set, .sched_getparam,
+        .getrlimit, .getpriority, .setpriority, .ioprio_get, .ioprio_set, .sched_getparam,
         .sched_setparam, .sched_getscheduler, .sched_setscheduler, .sched_get_priority_max, .sched_get_priority_min,
         .sched_getattr, .arch_prctl, .prctl, .set_tid_address, .set_robust_list, .get_robust_list, .membarrier, .mlock,
         .mlock2, .munlock, .mlockall, .munlockall, .mbind, .get_mempolicy, .set_mempolicy, .pkey_alloc, .pkey_free,
@@ -52,6 +52,9 @@ enum CallFilter {
         let questions = InterfaceRequest.addressQueries + [SocketControl.countUnsent]
         code += rule(.ioctl, [load(.operation, of: .ioctl)] + stopIf(oneOf: questions))
         code += rule(.clone, [load(.flags, of: .clone)] + stopIf(any: CloneFlag.untraced))
+        for call in [SystemCall.setrlimit, .prlimit64] {
+            code += rule(call, [load(.kind, of: call)] + stopIf(oneOf: [ResourceLimit.processorTime]))
+        }
         // A directory or a mere path is neither a pipe that blocks nor an input that a bundle records.
         let harmlessOpens = skip(ifAny: OpenFlag.directory | OpenFlag.path, 1, else: 0)
         code += rule(.openat, [load(.flags, of: .openat), harmlessOpens, finish(stop), finish(allow)])

@@ -6,7 +6,6 @@ struct Mounts {
     private static let bind: Int = 0x1000, recursive: Int = 0x4000, makePrivate: Int = 0x4_0000
     /// The upper layers of all overlays, and what the kernel needs beside each.
     private static let layers: String = "/run/mesh/layers"
-    private static let plainMemory: [String] = [layers, "/var/tmp", "/dev/shm"]
 
     /// The command line of a shell, up to its arguments.
     private(set) var shell: [String] = ["/bin/sh"]
@@ -16,6 +15,9 @@ struct Mounts {
     /// The folders of an image that show those of the same paths on the disk.
     private var volumes: [Path] = []
     private var initialNames: [Path] = []
+
+    /// The folders in memory that start empty; an image keeps what it has in `/var/tmp`.
+    private var plainMemory: [String] { (settings.image == nil ? ["/var/tmp"] : []) + ["/dev/shm"] }
 
     init(_ settings: HostSettings) throws(SetupError) {
         self.settings = settings
@@ -124,7 +126,7 @@ struct Mounts {
                 try imitateOverlay(of: folder, with: upper)
             }
         }
-        for folder in Self.plainMemory.dropFirst() { try? Self.mountMemory(at: folder) }
+        for folder in plainMemory { try? Self.mountMemory(at: folder) }
         if settings.image != nil { FileTree.copyContent(of: "\(ImageLayout.run)", to: "/run") }
         try mountVolumes()
     }
@@ -153,7 +155,7 @@ struct Mounts {
 
     /// Forgets what a power failure erases outside the disk.
     func clearMemory() throws(SetupError) {
-        for folder in volumes.map(\.bytes.text) + Self.plainMemory.reversed() + overlays { Self.unmount(folder) }
+        for folder in volumes.map(\.bytes.text) + plainMemory + [Self.layers] + overlays { Self.unmount(folder) }
         for name in FileTree.names(in: "/run") where name != "mesh" { FileTree.remove("/run" / name) }
         try mountMemory()
         let ipcNamespace = 0x800_0000
@@ -173,7 +175,7 @@ struct Mounts {
             return [path] + names.filter { path != "/run" || $0 != "mesh" }.flatMap { tree(path / $0) }
         }
         let uppers: [String] = overlays.indices.map { "\(Self.layers)/\($0)" }
-        return (["/run"] + Self.plainMemory.dropFirst() + uppers).flatMap { tree("\($0)") }
+        return (["/run"] + plainMemory + uppers).flatMap { tree("\($0)") }
     }
 
     // MARK: Questions
