@@ -34,6 +34,10 @@ class RaceTests(ThreadTest):
         self.assertIn("--preempt", ElementTree.parse(self.folder / "report.xml").find(".//failure").text)
         self.mesh("run", "--seed", "1..50", "--max-delay", "0s", "--", "./test")
 
+    def test_a_race_is_found_far_into_a_function(self):
+        self.build(races.LATE_UPDATE)
+        self.assertIn("in add at test.c", self.search("--", "./test")[0])
+
     def test_a_correct_program_passes_and_repeats_with_samples_and_preemptions(self):
         self.build(races.LOCKED_UPDATE)
         self.assertEqual(self.mesh("run", "--seed", "1..150", "--verify", "--", "./test"), "all 150 seeds passed\n")

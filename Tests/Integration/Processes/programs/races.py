@@ -22,6 +22,12 @@ static void *add(void *unused) { for (int i = 0; i < 100; i++) count++; return 0
 int main(void) { both(add, add); return count != 200; }
 """
 
+# The update follows as many instructions as an optimizer makes of an inlined callee.
+LATE_UPDATE = """
+static void *add(void *unused) { asm(".rept 300; nop; .endr"); count++; return 0; }
+int main(void) { both(add, add); return count != 2; }
+"""
+
 LOCKED_UPDATE = """
 static void *add(void *unused) {
     for (int i = 0; i < 100; i++) { pthread_mutex_lock(&first); count++; pthread_mutex_unlock(&first); }

@@ -20,6 +20,8 @@ extension Tracer {
     /// Bounds the memory of a profile to a few megabytes.
     private static let sampleLimit: Int = 100_000
     /// How far a function is followed from its start or from a call, which is usually as far as the next call.
+    ///
+    /// An optimizer inlines callees with their loops, so the limit applies to each stretch of instructions seen before.
     private static let stepsPerFunction: Int = 100
     private static let trapInstruction: UInt8 = 0xcc
 
@@ -93,6 +95,7 @@ extension Tracer {
         var (addresses, remaining) = (
             [address, thread.readWord(thread[.rsp])], min(Self.stepsPerFunction, sampler.steps)
         )
+        var seen: Set<Int> = [address]
         var previous: (address: Int, stack: Int) = (address, thread[.rsp])
         let result: StepResult = step(thread) { code in
             if code[0] == Self.trapInstruction, let original = process.traps[thread[.rip]] {
@@ -103,7 +106,10 @@ extension Tracer {
                 if thread[.rsp] == previous.stack - 8 { setTrap(afterCallAt: previous.address, of: thread) }
                 return false
             }
-            addresses.append(thread[.rip])
+            if seen.insert(thread[.rip]).inserted {
+                addresses.append(thread[.rip])
+                remaining = min(Self.stepsPerFunction, sampler.steps)
+            }
             previous = (thread[.rip], thread[.rsp])
             (remaining, sampler.steps) = (remaining - 1, sampler.steps - 1)
             return remaining > 0
