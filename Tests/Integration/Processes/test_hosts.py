@@ -148,7 +148,13 @@ class MachineTests(MeshTest):
             self.assertGreater(len(lines), 10)
             self.assertEqual([line for line in lines if max(map(float, line.split()[1:])) > start], [], body)
 
-    def test_a_limit_of_processor_time_is_reported(self):
+    def test_what_would_use_real_time_is_reported(self):
+        for program, warning in [
+            ("import fcntl; fcntl.fcntl(open('/bin/sh'), fcntl.F_SETLEASE, 0)", "lease"),
+            ("import socket; socket.socket(socket.AF_UNIX).setsockopt(1, 29, 1)", "timestamps"),
+            ("import ctypes; ctypes.CDLL(None).tee(0, 1, 1, 0)", "calls tee"),
+        ]:
+            self.assertRegex(self.mesh("run", "--", "python3", "-c", program, status=None), f"warning: .*{warning}")
         self.assertIn("limits its processor time", self.mesh("run", "--", "sh", "-c", "ulimit -t 5"))
         self.assertEqual(self.mesh("run", "--", "sh", "-c", "ulimit -t; ulimit -t unlimited"), "unlimited\n")
 
@@ -226,6 +232,12 @@ class MachineTests(MeshTest):
             }
         """)
         self.assertEqual(self.mesh("run", "--seed", "1..30", "--", "./test"), "all 30 seeds passed\n")
+
+    def test_generated_waits_end_as_in_linux(self):
+        for name in ["semaphores", "messages", "locks", "pipes"]:
+            for seed in (1, 2):
+                with self.subTest(name, seed=seed):
+                    self.assertEqual(self.mesh("run", "--seed", seed, "--", "python3", HERE / "programs/waits.py", name), "")
 
     def test_a_mount_below_tmp_hides_nothing(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir="/tmp")))

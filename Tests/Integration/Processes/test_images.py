@@ -7,6 +7,7 @@ import os
 import pathlib
 import random
 import re
+import resource
 import shutil
 import subprocess
 import tarfile
@@ -152,6 +153,11 @@ class ImageTests(MeshTest):
         self.use(content, f'  run process "{script}"\ntimeline\n  at 1s crash n1 losing unsynced for 1ms')
         self.assertEqual(self.lines(), ["1 a in 0x", "1 a in 1 x"])
 
+    def test_a_report_says_that_a_power_failure_has_erased_other_changes(self):
+        faults = 'timeline\n  at 1s crash n1 losing unsynced for 1ms\n  at 2s run "list /no/such; kill -SEGV $$" on n1'
+        self.use(image([self.base]), f'  run process "list /t/new"\n{faults}')
+        self.assertIn("the changes outside the volumes are gone", self.mesh("replay", "test.mesh", status=1))
+
     def test_a_layer_may_have_devices_and_hard_links_to_a_lower_one(self):
         special = [(tarfile.CHRTYPE, ""), (tarfile.LNKTYPE, "t/a")]
         self.use(image([{**self.base, "t/a": b"abc"}, dict(zip(["t/null", "t/b"], special, strict=True))]))
@@ -240,9 +246,11 @@ class BundleTests(MeshTest):
         record["processor feature"]["avx9"] = "present"
         (bundle / "environment.json").write_text(json.dumps(record))
         os.environ["NODE_PATH"] = "/new"
+        self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, limits := resource.getrlimit(resource.RLIMIT_NOFILE))
+        resource.setrlimit(resource.RLIMIT_NOFILE, (999, limits[1]))
         text = self.mesh("replay", "moved/shrunk.mesh", status=1)
         differences = [line.split(":")[0].strip() for line in text.splitlines() if line.endswith(" there")]
-        expected = [f"file {self.folder}/tools/server", "variable NODE_PATH", "processor feature avx9"]
+        expected = [f"file {self.folder}/tools/server", "variable NODE_PATH", "limit of open files", "processor feature avx9"]
         self.assertEqual(differences, expected)
         (bundle / "environment.json").write_text("{")
         self.assertIn("is damaged", self.mesh("replay", "moved/shrunk.mesh", status=None))

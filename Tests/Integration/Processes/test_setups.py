@@ -67,6 +67,20 @@ class SetupTests(MeshTest):
             self.assertEqual(results[0], results[1], timeline)
             self.assertTrue(results[0], timeline)
 
+    def test_no_generated_setup_shows_whether_it_is_reused(self):
+        steps = [
+            "ipcmk -S 1", "ipcmk -Q", "ipcmk -M 9", "chmod 700 /tmp", "chmod 700 /dev/shm", ": > /var/tmp/a", "/bin/true",
+            "mkdir /tmp/a; rmdir /tmp/a", "echo a > a", "sleep 1",
+        ]
+        boot = "/proc/sys/kernel/random/boot_id"
+        command = f"echo $$; cmp b {boot}; ipcs | wc -l; stat -c %a /tmp /dev/shm; ls . /var/tmp; sleep 9"
+        for seed in range(16):
+            setup, results = "; ".join([f"cat {boot} > b", *random.Random(seed).sample(steps, 2)]), []
+            for addition in ("", "; : > /tmp/x"):
+                self.prepare(f"exec >/dev/null; {setup}{addition}", command=command)
+                results.append(self.lines())
+            self.assertEqual(results[0], results[1], setup)
+
     def test_a_setup_that_leaves_more_than_a_disk_runs_with_each_seed(self):
         for addition, check in [
             (": > /tmp/x", "test -e /tmp/x"),

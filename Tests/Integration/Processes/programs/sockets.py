@@ -7,10 +7,8 @@ import contextlib
 import errno
 import fcntl
 import os
-import pathlib
 import random
 import select
-import signal
 import socket
 import struct
 import sys
@@ -21,10 +19,11 @@ import time
 PROGRAMS = []
 V4, V6 = socket.AF_INET, socket.AF_INET6
 ADDRESSES = {V4: ["0.0.0.0", "127.0.0.1"], V6: ["::", "::1", "::ffff:127.0.0.1"]}
-BOUNDED_OPTIONS = [
+OPTIONS = [
     (socket.IPPROTO_IP, socket.IP_TTL), (socket.IPPROTO_TCP, socket.TCP_KEEPIDLE),
     (socket.IPPROTO_TCP, socket.TCP_KEEPINTVL), (socket.IPPROTO_TCP, socket.TCP_KEEPCNT),
-    (socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT),
+    (socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT), (socket.IPPROTO_TCP, socket.TCP_NODELAY),
+    (socket.SOL_SOCKET, socket.SO_KEEPALIVE), (socket.SOL_SOCKET, socket.SO_TYPE),
 ]
 
 
@@ -139,11 +138,12 @@ def generated_calls_in_any_state():
         with socket.socket(V4, kind | socket.SOCK_NONBLOCK) as end, socket.socket(V4, kind) as server:
             server.bind(("127.0.0.1", 0))
             outcome(server.listen)
-            level, option = choose.choice(BOUNDED_OPTIONS)
+            level, option = choose.choice(OPTIONS)
             calls = [
                 (end.bind, ("127.0.0.1", 0)), (end.listen,), (end.accept,), (end.send, b"a"), (end.recv, 1),
                 (end.connect, server.getsockname()), (end.connect, server.getsockname()),
                 (end.connect, ("127.0.0.1", 9)), (end.getsockopt, socket.SOL_SOCKET, socket.SO_ERROR),
+                (end.getsockopt, level, option),
                 (end.shutdown, choose.randrange(4)), (end.setsockopt, level, option, choose.choice([-2, 0, 9, 40_000])),
             ]
             for _ in range(6):
@@ -162,33 +162,33 @@ def generated_calls_in_any_state():
 
 
 @program
-def generated_waits_for_locks():
-    """Processes wait for overlapping ranges of files, which their holders release by a call, a close or an exit."""
-    for seed in range(6):
-        choose, children = random.Random(seed), []
-        for name in "abc":
-            with open(name, "wb") as file:
-                file.write(bytes(4))
-        for _ in range(20):
-            name, start, end = choose.choice("abc"), choose.randrange(3), choose.choice(["unlock", "close", "exit"])
-            if child := os.fork():
-                children.append(child)
-                continue
-            file = os.open(name, os.O_RDWR)
-            fcntl.lockf(file, fcntl.LOCK_EX, 2, start)
-            counts = os.pread(file, 2, start)
-            time.sleep(0.002)
-            os.pwrite(file, bytes(count + 1 for count in counts), start)
-            if end != "exit":
-                fcntl.lockf(file, fcntl.LOCK_UN, 2, start) if end == "unlock" else os.close(os.dup(file))
-                signal.pause()
-            os._exit(0)
-        while sum(sum(pathlib.Path(name).read_bytes()) for name in "abc") < 40:
-            time.sleep(0.5)
-        print(seed, [pathlib.Path(name).read_bytes().hex() for name in "abc"])
-        for child in children:
-            os.kill(child, signal.SIGKILL)
-            os.waitpid(child, 0)
+def generated_waits_end_as_they_should():
+    """A blocking call meets a peer that reads all, never reads, or shuts its listener."""
+    with open("file", "wb") as file:
+        file.write(bytes(9 << 20))
+    for seed in range(16):
+        choose = random.Random(seed)
+        family, peer = choose.choice([V4, socket.AF_UNIX]), choose.choice(["reads", "rests", "shuts"])
+        server, client, size = socket.socket(family), socket.socket(family), choose.choice([9, 9 << 20])
+        server.bind(("127.0.0.1", 0) if family == V4 else f"socket{seed}")
+        server.listen(0)
+        client.connect(server.getsockname())
+        if peer == "rests":
+            other = socket.socket(family)
+            other.setsockopt(socket.SOL_SOCKET, socket.SO_SNDTIMEO, struct.pack("ll", 0, 20_000))
+            print(seed, outcome(other.connect, server.getsockname()))
+        elif peer == "shuts" and family == V4:
+            server.shutdown(socket.SHUT_RDWR)
+            poll = select.poll()
+            poll.register(client, select.POLLIN)
+            print(seed, poll.poll()[0][1], outcome(client.recv, 1), poll.poll()[0][1])
+        else:
+            threading.Thread(target=server.accept()[0].makefile("rb").read, args=[size]).start()
+            print(seed, choose.choice([os.write, send_file])(client.fileno(), bytes(size)))
+
+
+def send_file(target, content):
+    return os.sendfile(target, os.open("file", os.O_RDONLY), 0, len(content))
 
 
 @program

@@ -60,10 +60,16 @@ struct RunEnvironment {
         }
         let images: [String] = scenario.cluster.custom?.processes?.images.map(\.text.text) ?? []
         let kernel: Substring = text("/proc/sys/kernel/osrelease").dropLast()
+        let limits: [(name: String, value: String)] = text("/proc/self/limits").split(separator: "\n").compactMap {
+            $0.prefixMatch(of: /Max (file size|stack size|open files|address space) +(\w+)/).map {
+                ("\($0.1)", "\($0.2)")
+            }
+        }
         return [
             ("file", inputs.compactMap { name in content(of: name).map { (name, Self.fingerprint($0)) } }),
             ("image", images.enumerated().map { ("\($0 + 1)", (try? ContainerImage.load($1))?.id ?? "missing") }),
             ("variable", Host.inheritedVariables),
+            ("limit of", limits),
             ("processor feature", features.sorted().map { (String($0), "present") }),
             ("version of", [("Linux", String(kernel)), ("Mesh", Version.text)]),
         ]

@@ -111,8 +111,9 @@ enum ProcFiles {
         case "/proc/sys/kernel/random/entropy_avail": return "256\n"
         case "/proc/sys/kernel/random/uuid": return identifier(tracer.entropy.bytes(16))
         case "/proc/sys/kernel/random/boot_id":
+            // A setup that all seeds share must see the same one.
             var random = RandomStream(
-                seed: tracer.settings.seed, purpose: UInt64(tracer.now - tracer.clock.uptime + Time.never))
+                seed: UInt64(tracer.settings.address), purpose: UInt64(tracer.now - tracer.clock.uptime + Time.never))
             return identifier(random.bytes(16))
         case "/sys/devices/system/cpu/online", "/sys/devices/system/cpu/possible", "/sys/devices/system/cpu/present":
             return processors.count == 1 ? "0\n" : "0-\(processors.count - 1)\n"

@@ -47,6 +47,10 @@ extension Tracer {
         case .flock, .fcntl: return lock(thread)
         case .semop, .semtimedop: return changeSemaphores(thread)
         case .msgsnd, .msgrcv: return exchangeMessage(thread)
+        case .semctl, .msgctl, .shmctl: return controlSystemV(call, thread)
+        case .tee, .vmsplice:
+            reportLeak("calls \(call), which is refused", by: thread)
+            return .result(Errno.notImplemented)
         case _: return nil
         }
     }

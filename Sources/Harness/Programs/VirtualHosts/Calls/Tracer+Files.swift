@@ -32,6 +32,9 @@ extension Tracer {
         guard hasNamedPipes || flags.has(OpenFlag.create | OpenFlag.truncate | OpenFlag.append) else { return .pass }
         let path = thread.path
         if disk == nil, path == "\(HostSettings.assertionsFile)" { return .result(openAssertions(thread)) }
+        if thread.call.isRetry, FileStatus(path: path)?.kind != .pipe {
+            reportLeak("waits to open a named pipe that has lost its name", by: thread)
+        }
         guard let status = FileStatus(path: path) else {
             guard flags.has(OpenFlag.create) else { return .pass }
             if let disk, disk.holdsEntry(path), disk.hits(.full) { return .result(Errno.noSpace) }
@@ -39,8 +42,8 @@ extension Tracer {
             if number >= 0, let file = thread.descriptor(number) { didCreate(file.path.target) }
             return .result(number)
         }
-        if status.kind == .pipe, thread.has(.flags), !flags.has(OpenFlag.nonblocking | OpenFlag.path) {
-            return openPipe(path, thread)
+        if status.kind == .pipe, thread.has(.flags), !flags.has(OpenFlag.path) {
+            return openPipe(path, status.id, thread)
         }
         return flags.has(OpenFlag.truncate) ? resize(Descriptor(opening: path, OpenFlag.path), to: 0, thread) : .pass
     }

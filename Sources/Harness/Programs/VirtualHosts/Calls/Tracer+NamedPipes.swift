@@ -1,7 +1,9 @@
 extension Tracer {
-    /// Opens a named pipe for a thread that waits until the other side is open too.
-    func openPipe(_ path: Path, _ thread: TracedThread) -> Outcome {
+    /// Opens a named pipe; unless it must not block, the thread waits until the other side is open too.
+    func openPipe(_ path: Path, _ id: FileID, _ thread: TracedThread) -> Outcome {
         let flags: Int = thread[.flags]
+        if !flags.has(OpenFlag.writeOnly), !thread.call.isRetry { admitWriters(of: path, id, for: thread) }
+        guard !flags.has(OpenFlag.nonblocking) else { return .pass }
         var hasLostWriter: Bool = false
         // The tracer stands in for a reader, so that a writer can open its side.
         if !flags.has(OpenFlag.writeOnly | OpenFlag.readWrite),
@@ -16,6 +18,16 @@ extension Tracer {
         if number >= 0 { thread.descriptor(number)?.flags &= ~OpenFlag.nonblocking }
         // A reader sees a hang-up only of a writer that has come after it.
         if hasLostWriter { _ = Descriptor(opening: path, OpenFlag.writeOnly | OpenFlag.nonblocking) }
-        return number == Errno.noReader ? .wait(.anything) : .result(number)
+        guard number == Errno.noReader else { return .result(number) }
+        claims.add(thread, at: .pipe(id), request: [thread.id])
+        return .wait(.anything)
+    }
+
+    /// Ends the waits of all writers, however soon the reader closes its side again.
+    private func admitWriters(of path: Path, _ id: FileID, for reader: TracedThread) {
+        let writers: [Claims.Claim] = claims.pending(at: .pipe(id))
+        guard !writers.isEmpty, let standIn = Descriptor(opening: path, OpenFlag.nonblocking) else { return }
+        for writer in writers { writer.thread.call.descriptor = standIn }
+        handOver(.pipe(id), from: reader)
     }
 }

@@ -80,7 +80,11 @@ extension Tracer {
     }
 
     /// Blocks a transfer until a descriptor is ready, unless the call must not wait or the socket's timeout ends.
-    func waitUntilReady(_ descriptor: Descriptor, for events: Int, flags: Int = 0, _ thread: TracedThread) -> Outcome {
+    ///
+    /// - Parameter isPollable: Whether `poll` tells when the call can go on.
+    func waitUntilReady(
+        _ descriptor: Descriptor, for events: Int, flags: Int = 0, isPollable: Bool = true, _ thread: TracedThread
+    ) -> Outcome {
         let result = thread.call.progress > 0 ? thread.call.progress : Errno.again
         guard descriptor.isBlocking, !flags.has(MessageFlag.dontWait) else {
             thread.idleCalls += 1
@@ -95,7 +99,8 @@ extension Tracer {
         let status = events == PollEvent.readable ? descriptor.status : nil
         let wait: Wait? = status.flatMap { [.pipe, .socket].contains($0.kind) ? .reading(descriptor, $0.id) : nil }
         return block(
-            thread, wait ?? .descriptors([(descriptor, events)]), until: deadline(after: timeout()),
+            thread, isPollable ? wait ?? .descriptors([(descriptor, events)]) : .anything,
+            until: deadline(after: timeout()),
             timeoutResult: result)
     }
 }

@@ -107,9 +107,10 @@ extension Tracer {
             // The descriptor stays readable, so it cannot tell of the rest.
             if peek != 0, transfer.flags.has(MessageFlag.waitAll), (1..<max(count, 1)).contains(result),
                 descriptor.poll(PollEvent.peerClosed) == 0,
-                case .wait = waitUntilReady(descriptor, for: PollEvent.readable, flags: transfer.flags, thread)
+                case .wait(let wait) = waitUntilReady(
+                    descriptor, for: PollEvent.readable, flags: transfer.flags, isPollable: false, thread)
             {
-                return .wait(.anything)
+                return .wait(wait)
             }
             guard result > 0 || thread.call.progress > 0 else {
                 return .result(socket.map { $0.takeError() ?? 0 } ?? result)

@@ -28,6 +28,7 @@ extension Tracer {
     }
 
     private func set(_ option: Int, of socket: Socket, _ descriptor: Descriptor, _ thread: TracedThread) -> Int {
+        guard !SocketOption.readOnly.contains(option) else { return Errno.noOption }
         guard option != SocketOption.isOnlyIPv6 || socket.local == nil else { return Errno.invalid }
         let value: [UInt8] = thread.read(thread[.buffer], min(thread[.count].int32, Self.optionLimit))
         guard value.count >= 4 || thread[.level].int32 != SocketOption.type >> 16 else { return Errno.invalid }

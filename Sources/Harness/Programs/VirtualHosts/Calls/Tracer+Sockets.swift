@@ -30,13 +30,18 @@ extension Tracer {
     private func useUnixSocket(_ call: SystemCall, _ descriptor: Descriptor, _ thread: TracedThread) -> Outcome {
         if call == .connect {
             let result = descriptor.withoutBlocking { execute(thread) }
-            if result == Errno.again, descriptor.isBlocking { return .wait(.anything) }
+            if result == Errno.again {
+                return waitUntilReady(descriptor, for: PollEvent.writable, isPollable: false, thread)
+            }
             let (peer, familySize) = (descriptor.option(SocketOption.peerCredentials), 2)
             if result == 0, peer.field(at: 0, size: 4) == 0, peer.field(at: 4, size: 4).int32 != -1 {
                 let path = thread.readPath(thread[.address] + familySize).bytes.text
                 reportLeak("connects to \(path), outside the simulation", by: thread)
             }
             return .result(result)
+        }
+        if call == .setsockopt, SocketOption.name(of: thread.socketOption).hasPrefix("SO_TIMESTAMP") {
+            reportLeak("asks a Unix socket for timestamps, which are real ones", by: thread)
         }
         guard call == .accept || call == .accept4, descriptor.option(SocketOption.isListening).field(at: 0) != 0,
             descriptor.poll(PollEvent.readable) == 0
@@ -90,7 +95,7 @@ extension Tracer {
         let (reading, writing) = (side != Shutdown.writing, side != Shutdown.reading)
         if socket.backlog != nil {
             // This ends the calls that wait in `accept`.
-            if reading { network.close(socket, at: now) }
+            if reading { network.stopListening(socket, at: now) }
             return .result(0)
         }
         if socket.isStream, socket.remote == nil || socket.wasReset { return .result(Errno.notConnected) }

@@ -7,7 +7,19 @@ extension Tracer {
         guard let status = source.status, status.kind == .regular, !identities.isKernelFile(status) else {
             return .result(Errno.invalid)
         }
-        return copy(fromFile: source, flags: 0, thread)
+        guard let target = thread.file, target.status?.kind == .socket, target.isBlocking else {
+            return copy(fromFile: source, flags: 0, thread)
+        }
+        // It sends all, as a blocking write does.
+        while thread.call.progress != thread[.count] {
+            let sent: Int = exchange(&thread.call.progress, with: 0)
+            let outcome: Outcome = copy(fromFile: source, flags: 0, after: sent, thread)
+            thread.call.progress = sent
+            guard case .result(let count) = outcome else { return outcome }
+            guard count > 0 else { return .result(sent > 0 ? sent : count) }
+            thread.call.progress += count
+        }
+        return .result(thread.call.progress)
     }
 
     func copyFileRange(_ thread: TracedThread) -> Outcome {
@@ -59,8 +71,8 @@ extension Tracer {
         }
     }
 
-    private func limit(of thread: TracedThread) -> Int {
-        thread[.count] < 0 ? Transfer.attemptLimit : min(thread[.count], Transfer.attemptLimit)
+    private func limit(of thread: TracedThread, after sent: Int = 0) -> Int {
+        thread[.count] < 0 ? Transfer.attemptLimit : min(thread[.count] - sent, Transfer.attemptLimit)
     }
 
     /// Returns 0 if the pipe is empty and has no writer.
@@ -72,11 +84,11 @@ extension Tracer {
         return (result, result > 0 ? [UInt8](capacity: result) { system(.read, reader, $0, result) } : [])
     }
 
-    private func copy(fromFile source: Descriptor, flags: Int, _ thread: TracedThread) -> Outcome {
+    private func copy(fromFile source: Descriptor, flags: Int, after sent: Int = 0, _ thread: TracedThread) -> Outcome {
         let place: Int = thread[.sourceOffset]
         let offset: Int = place == 0 ? source.offset : thread.readWord(place)
         guard offset >= 0 else { return .result(Errno.invalid) }
-        return write(source.read(at: offset, count: limit(of: thread)), flags: flags, thread) { count in
+        return write(source.read(at: offset, count: limit(of: thread, after: sent)), flags: flags, thread) { count in
             if place == 0 { source.offset = offset + count }
             thread.write([UInt8](words: [offset + count]), at: place)
         }

@@ -82,10 +82,8 @@ extension Tracer {
         }
         // Paths, descriptors and credentials have their meaning only in the program.
         let result = descriptor.withoutBlocking { execute(thread) }
-        guard result == Errno.again, descriptor.isBlocking, !transfer.flags.has(MessageFlag.dontWait) else {
-            return .result(result)
-        }
-        return .wait(.anything)
+        guard result == Errno.again else { return .result(result) }
+        return waitUntilReady(descriptor, for: PollEvent.writable, flags: transfer.flags, isPollable: false, thread)
     }
 
     private func write(

@@ -68,6 +68,8 @@ extension SystemCall {
         case .fcntl, .ioctl: [.descriptor, .operation, .buffer]
         case .semop: [.identifier, .entries, .count]
         case .semtimedop: [.identifier, .entries, .count, .timeout]
+        case .semctl: [.identifier, .offset, .operation, .buffer]
+        case .msgctl, .shmctl: [.identifier, .operation, .buffer]
         case .msgsnd: [.identifier, .buffer, .count, .flags]
         case .msgrcv: [.identifier, .buffer, .count, .kind, .flags]
         case _: nil

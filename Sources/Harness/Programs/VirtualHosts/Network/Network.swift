@@ -169,7 +169,12 @@ final class Network {
         deliverLooped(at: now)
     }
 
-    func close(_ socket: Socket, at now: Int) {
+    func stopListening(_ socket: Socket, at now: Int) {
+        close(socket, at: now)
+        deliverLooped(at: now)
+    }
+
+    private func close(_ socket: Socket, at now: Int) {
         for link in socket.backlog.take() ?? [] {
             link.tcp.abort(at: now)
             update(link, at: now)
@@ -277,7 +282,7 @@ final class Network {
         if links.removeValue(forKey: link.key) != nil, link.tcp.mustLinger { ports.linger(link, at: now) }
         guard let socket = link.socket, link.tcp.inbound.isEmpty else { return }
         (socket.error, socket.wasReset, link.socket) = (link.tcp.error, link.tcp.error != nil, nil)
-        if socket.filler > 0 { socket.remote = nil }
+        if socket.filler > 0 { socket.remote = nil } else if socket.wasReset { socket.leaveError() }
         // After a blocking `connect` has failed, the program may try again with the same socket.
         guard socket.filler > 0, !socket.isConnectionUnconfirmed else { return close(socket, at: now) }
         socket.end?.receive(count: socket.filler)

@@ -120,7 +120,7 @@ final class Socket: VirtualFile {
             }
         case SocketOption.unicastHops, SocketOption.timeToLive, SocketOption.trafficClass:
             options[option] = number.int32 == -1 ? nil : [UInt8](number, size: 4)
-        case _: options[option] = value
+        case _: options[option] = SocketOption.switches.contains(option) ? [UInt8](min(number, 1), size: 4) : value
         }
     }
 

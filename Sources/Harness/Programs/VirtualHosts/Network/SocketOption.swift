@@ -60,6 +60,12 @@ enum SocketOption {
         keepInterval: 1...32_767, keepCount: 1...127, userTimeout: 0...Int(Int32.max),
     ]
 
+    /// Those that read back as 0 or 1, and those that cannot be set.
+    static let switches: Set<Int> = [
+        reuseAddress, reusePort, keepAlive, isOnlyIPv6, bindsFreely, 0x1_0006, 0x6_0001, 0x6_0003,
+    ]
+    static let readOnly: Set<Int> = [type, error, isListening, protocolNumber, domain, peerCredentials, information]
+
     static func isKnown(_ option: Int) -> Bool { simulated[option] ?? ignored[option] != nil }
 
     static func name(of option: Int) -> String {

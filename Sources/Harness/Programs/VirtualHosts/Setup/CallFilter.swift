@@ -15,7 +15,7 @@ enum CallFilter {
         .sched_setparam, .sched_getscheduler, .sched_setscheduler, .sched_get_priority_max, .sched_get_priority_min,
         .sched_getattr, .arch_prctl, .prctl, .set_tid_address, .set_robust_list, .get_robust_list, .membarrier, .mlock,
         .mlock2, .munlock, .mlockall, .munlockall, .mbind, .get_mempolicy, .set_mempolicy, .pkey_alloc, .pkey_free,
-        .pkey_mprotect, .memfd_create, .shmget, .shmat, .shmdt, .shmctl, .semget, .semctl, .msgget, .msgctl,
+        .pkey_mprotect, .memfd_create, .shmget, .shmat, .shmdt, .semget, .msgget,
         .readahead, .sync_file_range, .getxattr, .lgetxattr, .fgetxattr, .listxattr, .llistxattr,
         .flistxattr, .setxattr, .lsetxattr, .fsetxattr, .removexattr, .lremovexattr, .fremovexattr, .inotify_init,
         .inotify_init1, .inotify_add_watch, .inotify_rm_watch, .personality, .seccomp, .pidfd_open,
@@ -28,7 +28,7 @@ enum CallFilter {
 
     /// The calls that older kernels lack, and that programs therefore replace by others.
     private static let missing: [SystemCall] = [
-        .rseq, .clone3, .io_uring_setup, .io_setup, .tee, .vmsplice, .openat2,
+        .rseq, .clone3, .io_uring_setup, .io_setup, .openat2,
         .futex_waitv, .perf_event_open, .userfaultfd,
     ]
 
@@ -47,7 +47,7 @@ enum CallFilter {
         code += rule(
             .mmap,
             [load(.flags, of: .mmap), skip(ifAny: MemoryFlag.anonymous, 2, else: 0)] + stopIf(any: MemoryFlag.shared))
-        let locks = [FileControl.waitForLock, FileControl.waitForFileLock]
+        let locks = [FileControl.waitForLock, FileControl.waitForFileLock, FileControl.setLease]
         code += rule(.fcntl, [load(.operation, of: .fcntl)] + stopIf(oneOf: locks))
         let questions = InterfaceRequest.addressQueries + [SocketControl.countUnsent]
         code += rule(.ioctl, [load(.operation, of: .ioctl)] + stopIf(oneOf: questions))

@@ -14,7 +14,7 @@ struct Mounts {
     private var overlays: [String] = ["/tmp"]
     /// The folders of an image that show those of the same paths on the disk.
     private var volumes: [Path] = []
-    private var initialNames: [Path] = []
+    private var initialEntries: [Path] = []
 
     /// The folders in memory that start empty; an image keeps what it has in `/var/tmp`.
     private var plainMemory: [String] { (settings.image == nil ? ["/var/tmp"] : []) + ["/dev/shm"] }
@@ -37,7 +37,7 @@ struct Mounts {
         guard settings.hasDisk else { return }
         fillDisk()
         try mountMemory()
-        initialNames = namesInMemory
+        initialEntries = entriesInMemory
     }
 
     private func coverConfiguration() throws(SetupError) {
@@ -163,16 +163,19 @@ struct Mounts {
     }
 
     /// Whether programs have left anything outside the disk.
-    var hasChangedMemory: Bool { namesInMemory != initialNames }
+    var hasChangedMemory: Bool { entriesInMemory != initialEntries }
 
-    private var namesInMemory: [Path] {
+    /// The name, the permissions and the size of each file.
+    private var entriesInMemory: [Path] {
         func tree(_ path: Path) -> [Path] {
-            guard FileStatus(path: path, followsLinks: false)?.kind == .directory, !volumes.contains(path) else {
+            guard let status = FileStatus(path: path, followsLinks: false), !volumes.contains(path) else {
                 return [path]
             }
+            guard status.kind == .directory else { return [path / "\(status.permissions) \(status.size)"] }
             // Every JVM makes this folder, and empties it at its end.
             let names: [Path] = FileTree.names(in: path).filter { $0 != "hsperfdata_mesh" }
-            return [path] + names.filter { path != "/run" || $0 != "mesh" }.flatMap { tree(path / $0) }
+            return [path / "\(status.permissions)"]
+                + names.filter { path != "/run" || $0 != "mesh" }.flatMap { tree(path / $0) }
         }
         let uppers: [String] = overlays.indices.map { "\(Self.layers)/\($0)" }
         return (["/run"] + plainMemory + uppers).flatMap { tree("\($0)") }

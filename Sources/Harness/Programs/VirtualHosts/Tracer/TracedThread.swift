@@ -16,6 +16,8 @@ struct PendingCall {
     var signalMask: Int = 0
     /// Whether a handler with `SA_RESTART` continues it.
     var restarts: Bool = true
+    /// Its number among the ``Claims``.
+    var claim: Int?
     /// Whether it is a very short sleep.
     var isPolling: Bool = false
     /// Whether a step has ended right before it.

@@ -45,7 +45,8 @@ extension Tracer {
             for thread in queues.unblocked where canRun(thread) { ready.append(thread) }
             if !ready.isEmpty {
                 guard now < end, !isHalted else { return now }
-                let preferred = preferredThread.take().flatMap { thread in ready.first { $0 === thread } }
+                let preferred =
+                    nextServedThread ?? preferredThread.take().flatMap { thread in ready.first { $0 === thread } }
                 let thread = preferred ?? ready[scheduling.number(below: ready.count)]
                 run(Slice(thread: thread, steps: 1 + scheduling.number(below: 2 * longestSlice), end: end))
             } else {
@@ -100,7 +101,7 @@ extension Tracer {
         mayHaveChangedFiles = true
         while rest.steps > 0, stops.isEmpty {
             guard thread.isAlive, canRun(thread), !isHalted, now < end else { return }
-            guard preferredThread == nil || preferredThread === thread else { return }
+            guard nextServedThread ?? preferredThread ?? thread === thread else { return }
             if !thread.process.plans.isEmpty, delayIfDue(thread) { return }
             if !thread.hasPendingCall {
                 resume(thread)
@@ -198,6 +199,7 @@ extension Tracer {
         watch = RunWatch()
         let access = watchedAccess(of: thread)
         if let access, !begin(access, of: thread) { return false }
+        if !servedThreads.isEmpty { servedThreads.removeAll { $0 === thread || !$0.isAlive } }
         let idleCalls = thread.idleCalls
         // The call may close a descriptor or change an argument.
         let call = conditions.reportsCalls ? thread.callText : nil

@@ -69,6 +69,9 @@ final class Tracer {
     let longestSlice: Int
     /// The thread that must run next, because a signal is meant for it.
     var preferredThread: TracedThread?
+    var claims: Claims = Claims()
+    /// The threads that have yet to try after a ``handOver(_:from:)``.
+    var servedThreads: [TracedThread] = []
     /// The number of calls since all threads were last blocked.
     var busyCalls: Int = 0
     /// The new threads that have stopped before their parents reported them.
@@ -201,7 +204,9 @@ final class Tracer {
         network.forgetConnections()
         killAll()
         guard let disk else { return }
-        damage.append(DiskDamage(cause: .powerFailure, time: now, files: disk.losePower(tears: tears)))
+        let forgotten: [String] =
+            settings.image != nil && mounts.hasChangedMemory ? ["the changes outside the volumes are gone"] : []
+        damage.append(DiskDamage(cause: .powerFailure, time: now, files: disk.losePower(tears: tears) + forgotten))
         do {
             try mounts.clearMemory()
             clock = try ClockPage(now: now)

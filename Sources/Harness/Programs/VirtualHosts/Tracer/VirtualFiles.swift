@@ -14,6 +14,9 @@ class VirtualFile {
     fileprivate(set) var hasEndedOutput: Bool = false
     /// The set that reports the program's changes, until it also reports its reads.
     fileprivate var changes: EventSet?
+    /// Where the program has got its end.
+    fileprivate weak var opener: TracedProcess?
+    fileprivate var openedAs: Int = 0
     private var isRaised: Bool = false
 
     /// The type of the pair's sockets.
@@ -23,6 +26,14 @@ class VirtualFile {
     func watchReads() {
         guard let end, let id else { return }
         changes.take()?.control(.modify, end.number, events: VirtualFiles.events | PollEvent.writable, key: id.inode)
+    }
+
+    /// Makes the program's end poll as failed once the tracer's is closed, unless the program has moved it.
+    func leaveError() {
+        // A Unix socket has an error if its peer closes with unread data.
+        if let descriptor = opener?.threads.first?.descriptor(openedAs), descriptor.status?.id == id {
+            descriptor.send([0])
+        }
     }
 
     /// Makes the program's end readable.
@@ -111,6 +122,7 @@ extension Tracer {
         let type = file.pairType | flags & (OpenFlag.nonblocking | OpenFlag.closeOnExec)
         let number = execute(thread, .socket, [SocketKind.unix, type, 0])
         if number >= 0, let descriptor = thread.descriptor(number) { files.add(file, descriptor) }
+        (file.opener, file.openedAs) = (thread.process, number)
         return number
     }
 

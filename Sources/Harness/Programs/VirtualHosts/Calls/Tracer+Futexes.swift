@@ -14,7 +14,7 @@ extension TracedThread {
     var futexOperation: FutexOperation? { FutexOperation(rawValue: self[.operation] & FutexFlag.operation) }
 }
 
-/// Futexes, file locks and the waits of System V.
+/// The calls of futexes.
 extension Tracer {
     private static let allBits: Int = -1
 
@@ -115,39 +115,5 @@ extension Tracer {
                 thread.finishCall(0)
             }
         }
-    }
-
-    /// `flock`, and the commands of `fcntl` that wait for a lock; each follows the command that does not wait.
-    func lock(_ thread: TracedThread) -> Outcome {
-        let (isFlock, operation, nonblocking) = (thread.call.number == .flock, thread[.operation], 4)
-        guard !isFlock || !operation.has(nonblocking) else { return .pass }
-        let result = execute(thread, with: [.operation: isFlock ? operation | nonblocking : operation - 1])
-        guard result == Errno.again || result == Errno.access else { return .result(result) }
-        guard isFlock, let file = thread.file?.status?.id else { return .wait(.anything) }
-        return .wait(.fileLock(file, operation: operation.int32))
-    }
-
-    private static let withoutWaiting: Int = 0x800
-
-    /// `semop` and `semtimedop`.
-    func changeSemaphores(_ thread: TracedThread) -> Outcome {
-        let (entrySize, flagsField, entryLimit) = (6, 4, 500)
-        thread.call.restarts = false
-        let operations = thread.read(thread[.entries], entrySize * min(thread[.count], entryLimit))
-        let noTime = scratch([UInt8](time: 0), for: thread)
-        let result = execute(thread, .semtimedop, [thread[.identifier], thread[.entries], thread[.count], noTime])
-        let waits = stride(from: flagsField, to: operations.count, by: entrySize).contains {
-            !operations.field(at: $0, size: 2).has(Self.withoutWaiting)
-        }
-        guard result == Errno.again, waits else { return .result(result) }
-        return block(thread, .anything, until: deadline(after: thread.timeout), timeoutResult: Errno.again)
-    }
-
-    /// `msgsnd` and `msgrcv`.
-    func exchangeMessage(_ thread: TracedThread) -> Outcome {
-        guard !thread[.flags].has(Self.withoutWaiting) else { return .pass }
-        thread.call.restarts = false
-        let result = execute(thread, with: [.flags: thread[.flags] | Self.withoutWaiting])
-        return result == Errno.again || result == Errno.noMessage ? .wait(.anything) : .result(result)
     }
 }
