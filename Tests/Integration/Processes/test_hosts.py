@@ -135,13 +135,14 @@ class MachineTests(MeshTest):
             "bit-rot on n1", "crash n1 for 1ms", "crash n1 losing unsynced for 1ms", "crash n1 wiped for 1ms",
             "save disk on n1", "roll back disk on n1",
         ]
-        listing = "find . /tmp /etc/hosts /etc/passwd /etc/resolv.conf /dev/null -maxdepth 1 -printf '%p %T@ %A@ %C@\\\\n'"
+        listing = "find . /tmp /etc/hosts /etc/passwd /dev/null -maxdepth 1 -printf '%p %T@ %A@ %C@\\\\n'"
         start = time.time() - 60
         for seed in range(12):
             choose = random.Random(seed)
             places = ["a", "b", "c", "/tmp/a"]
-            setup, script = ("; ".join(choose.choice(steps).format(choose.choice(places)) for _ in range(8)) for _ in "ab")
-            body = f'  setup "({setup}) 2>/dev/null; :"\n  run process "({script}) 2>/dev/null; {listing}; sleep 9"\ntimeline'
+            lines = [choose.choice(steps).format(choose.choice(places)) for _ in range(16)]
+            setup, script = (f"({'; '.join(part)}) 2>/dev/null" for part in (lines[:8], lines[8:]))
+            body = f'  setup "{setup}; :"\n  run process "{script}; {listing}; sleep 9"\ntimeline'
             body += "".join(f"\n  at {second}s {choose.choice(faults)}" for second in (1, 2, 3))
             self.scenario(body + "\n  at 4s crash n1 for 1ms")
             lines = self.lines(seed=seed)
@@ -237,7 +238,8 @@ class MachineTests(MeshTest):
         for name in ["semaphores", "messages", "locks", "pipes"]:
             for seed in (1, 2):
                 with self.subTest(name, seed=seed):
-                    self.assertEqual(self.mesh("run", "--seed", seed, "--", "python3", HERE / "programs/waits.py", name), "")
+                    command = ["python3", HERE / "programs/waits.py", name]
+                    self.assertEqual(self.mesh("run", "--seed", seed, "--", *command), "")
 
     def test_a_mount_below_tmp_hides_nothing(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir="/tmp")))

@@ -126,7 +126,8 @@ class ImageTests(MeshTest):
 
     def test_generated_volumes_are_on_the_disk_and_other_changes_are_in_memory(self):
         folders = ["data", "data/in", "tmp/data", "run/data", "var/tmp/data", "etc/a/data", "etc/a"]
-        faults = ["crash n1 for 1ms", "crash n1 losing unsynced for 1ms", "crash n1 wiped for 1ms", "roll back disk on n1"]
+        faults = ["crash n1 for 1ms", "crash n1 losing unsynced for 1ms", "crash n1 wiped for 1ms"]
+        faults.append("roll back disk on n1")
         for seed in range(14):
             choose = random.Random(seed)
             volumes, plan = choose.sample(folders, choose.randint(1, 3)), choose.choices(faults, k=4)
@@ -213,7 +214,8 @@ class BundleTests(MeshTest):
                 self.assertIn("exit", text)
             tool.unlink()
             tool.symlink_to("/etc/debian_version") if choose.random() < 0.5 else tool.write_text("other")
-            self.assertRegex(self.mesh("replay", "moved/shrunk.mesh", status=None), f"file {self.folder}/tools/.* there")
+            text = self.mesh("replay", "moved/shrunk.mesh", status=None)
+            self.assertRegex(text, f"file {self.folder}/tools/.* there")
             for name in ("out", "moved", "tools"):
                 shutil.rmtree(self.folder / name)
 
@@ -246,11 +248,12 @@ class BundleTests(MeshTest):
         record["processor feature"]["avx9"] = "present"
         (bundle / "environment.json").write_text(json.dumps(record))
         os.environ["NODE_PATH"] = "/new"
-        self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, limits := resource.getrlimit(resource.RLIMIT_NOFILE))
+        limits = resource.getrlimit(resource.RLIMIT_NOFILE)
+        self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, limits)
         resource.setrlimit(resource.RLIMIT_NOFILE, (999, limits[1]))
         text = self.mesh("replay", "moved/shrunk.mesh", status=1)
         differences = [line.split(":")[0].strip() for line in text.splitlines() if line.endswith(" there")]
-        expected = [f"file {self.folder}/tools/server", "variable NODE_PATH", "limit of open files", "processor feature avx9"]
-        self.assertEqual(differences, expected)
+        expected = [f"file {self.folder}/tools/server", "variable NODE_PATH", "limit of open files"]
+        self.assertEqual(differences, [*expected, "processor feature avx9"])
         (bundle / "environment.json").write_text("{")
         self.assertIn("is damaged", self.mesh("replay", "moved/shrunk.mesh", status=None))

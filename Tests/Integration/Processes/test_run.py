@@ -132,5 +132,7 @@ class ConformanceTests(MeshTest):
                 self.write(file, source)
                 subprocess.run(build.split(), cwd=self.folder, check=True)
                 outputs = {self.mesh("run", "--", *command.split()) for _ in range(100 if IS_LONG else 3)}
-                self.assertEqual([len(output.splitlines()) for output in outputs], [20])
+                # Node.js gets this warning on a processor that cannot hide rdrand.
+                printed = [re.sub("warning: node uses std::random_device.*\n", "", output) for output in outputs]
+                self.assertEqual([len(output.splitlines()) for output in printed], [20])
                 self.assertNotIn(self.mesh("run", "--seed", "2", "--", *command.split()), outputs)

@@ -69,8 +69,8 @@ class SetupTests(MeshTest):
 
     def test_no_generated_setup_shows_whether_it_is_reused(self):
         steps = [
-            "ipcmk -S 1", "ipcmk -Q", "ipcmk -M 9", "chmod 700 /tmp", "chmod 700 /dev/shm", ": > /var/tmp/a", "/bin/true",
-            "mkdir /tmp/a; rmdir /tmp/a", "echo a > a", "sleep 1",
+            "ipcmk -S 1", "ipcmk -Q", "ipcmk -M 9", "chmod 700 /tmp", "chmod 700 /dev/shm", ": > /var/tmp/a",
+            "/bin/true", "mkdir /tmp/a; rmdir /tmp/a", "echo a > a", "sleep 1",
         ]
         boot = "/proc/sys/kernel/random/boot_id"
         command = f"echo $$; cmp b {boot}; ipcs | wc -l; stat -c %a /tmp /dev/shm; ls . /var/tmp; sleep 9"

@@ -46,7 +46,8 @@ def semaphores(choose):
             waiting.remove(served)
             value, expected[served[0]] = value + served[1], 0
         results.update({step: change(amount)}) if amount > 0 else start(results, step, change, amount)
-        assert [LIBRARY.semctl(number, 0, command) for command in (GET_VALUE, COUNT_DECREMENTS)] == [value, len(waiting)]
+        assert LIBRARY.semctl(number, 0, GET_VALUE) == value
+        assert LIBRARY.semctl(number, 0, COUNT_DECREMENTS) == len(waiting)
     description = ctypes.create_string_buffer(104)
     LIBRARY.semctl(number, 0, DESCRIBE, description)
     assert abs(struct.unpack_from("q", description, 64)[0] - time.time()) < 60
