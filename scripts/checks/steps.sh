@@ -335,6 +335,7 @@ step_bench() {
         scripts/checks/check-usage &&
         .build/release/bench --quick --check Benchmarks/thresholds.txt &&
         .build/release/transport-bench --quick &&
+        .build/release/crypto-bench --quick &&
         .build/release/channels liar --entries 1000 &&
         .build/release/tables-bench --rows 1000 --rounds 1 &&
         Benchmarks/scale/followers --rows 2000 &&

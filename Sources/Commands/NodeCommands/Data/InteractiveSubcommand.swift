@@ -8,8 +8,7 @@ enum InteractiveSubcommand {
     private static let commands: String = """
           TEXT           send to all nodes; write // for a leading /
           /dm NODE TEXT  send to one node, named by its id or folder, and wait for its receipt
-          /status        as "mesh status FOLDER"
-          /peers         as "mesh peers FOLDER"
+          /COMMAND ...   as "mesh COMMAND ...", without FOLDER: /status, /dht put colour "light blue"
           /help          list these commands
           /quit          end the session; the node keeps running
         """
@@ -25,11 +24,12 @@ enum InteractiveSubcommand {
 
             \(commands)
 
+            Ctrl-C ends a command that watches. A command gets no standard input.
             If standard input is not a terminal, the first line that fails ends the session.
             """,
         exitStatuses: [
             .success: "/quit, the end of the input, or the node was stopped",
-            .failure: "without a terminal: no receipt arrived for a /dm",
+            .failure: "without a terminal: no receipt arrived for a /dm, or a command has this status",
             .usage: "invalid arguments, the node is not running or was killed; without a terminal: a line failed",
             .interrupted: "stopped by Ctrl-C",
         ],
@@ -72,10 +72,6 @@ enum InteractiveSubcommand {
         func send(_ text: Substring, to receiver: NodeID?) async throws -> ExitStatus {
             try await SendSubcommand.send(Array(text.utf8), to: receiver, through: folder)
         }
-        func show(_ subcommand: Subcommand) async throws {
-            // The exit status of "mesh status" describes the node, not this line.
-            _ = try await subcommand.run(Arguments(["--", folder.path], subcommand: subcommand))
-        }
         guard !line.allSatisfy(\.isWhitespace) else { return .success }
         guard line.hasPrefix("/") else { return try await send(line, to: nil) }
         guard !line.hasPrefix("//") else { return try await send(line.dropFirst(), to: nil) }
@@ -85,18 +81,22 @@ enum InteractiveSubcommand {
             let (receiver, text) = splitFirstWord(of: rest)
             guard !text.isEmpty else { throw UsageError("/dm needs a node and a text", hint: "write \"/dm b hello\"") }
             return try await send(text, to: NodeID(operand: receiver))
-        case _ where !names.contains(name):
-            throw UsageError("unknown command \"\(name)\"", hint: Suggestion.hint(for: name, among: names))
-        case _ where !rest.isEmpty: throw UsageError("\(name) takes no operands")
-        case "/status": try await show(StatusSubcommand.definition)
-        case "/peers": try await show(PeersSubcommand.definition)
-        case "/help": Terminal.print(commands)
-        case _: return nil
+        case "/help", "/quit":
+            guard rest.isEmpty else { throw UsageError("\(name) takes no operands") }
+            guard name == "/help" else { return nil }
+            Terminal.print(commands)
+            return .success
+        case _:
+            guard let subcommand = Subcommand.all.first(where: { "/\($0.name)" == name }) else {
+                let names: [String] = Subcommand.all.map { "/\($0.name)" } + ["/help", "/quit"]
+                let hint: String = Suggestion.text(for: name, among: names) ?? "\"mesh help --all\" lists the commands."
+                throw UsageError("unknown command \"\(name)\"", hint: hint)
+            }
+            let status: ExitStatus = try TypedCommand(subcommand, operands: rest, folder: folder.path).run()
+            // The answers of these two describe the node, not this line.
+            return status == .failure && ["/status", "/peers"].contains(name) ? .success : status
         }
-        return .success
     }
-
-    private static let names: [String] = ["/dm", "/status", "/peers", "/help", "/quit"]
 
     private static func splitFirstWord(of text: Substring) -> (word: String, rest: Substring) {
         let word = text.prefix { !$0.isWhitespace }

@@ -33,7 +33,9 @@ struct ChildProcess {
         try Files.write(Frame.encode(launch), to: ChildNode.launchPath(folder))
         let pipes = [try Self.pipe(), try Self.pipe()]
         let errors = unsafe open(folder + "/stderr", O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o644)
-        process = try Self.spawn([NodeSupport.childArgument, folder], [pipes[0].0, pipes[1].1, errors])
+        // Ctrl-C reaches only the parent, which then stops the node.
+        process = try Executable.spawn(
+            [NodeSupport.childArgument, folder], streams: [pipes[0].0, pipes[1].1, errors], hasOwnGroup: true)
         for descriptor in [pipes[0].0, pipes[1].1, errors] { _ = close(descriptor) }
         (input, output) = (pipes[0].1, pipes[1].0)
         for descriptor in [input, output] { _ = fcntl(descriptor, F_SETFL, O_NONBLOCK) }
@@ -45,29 +47,6 @@ struct ChildProcess {
         guard unsafe Glibc.pipe(&ends) == 0 else { throw UsageError("cannot create a pipe: \(Files.text(of: errno))") }
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
         return (ends[0], ends[1])
-    }
-
-    private static func spawn(_ words: [String], _ streams: [Int32]) throws -> pid_t {
-        var actions = unsafe posix_spawn_file_actions_t()
-        unsafe posix_spawn_file_actions_init(&actions)
-        defer { unsafe posix_spawn_file_actions_destroy(&actions) }
-        for (number, stream) in streams.enumerated() {
-            _ = unsafe posix_spawn_file_actions_adddup2(&actions, stream, Int32(number))
-        }
-        // The node gets its own process group, so that Ctrl-C reaches only the parent, which then stops it.
-        var attributes = posix_spawnattr_t()
-        unsafe posix_spawnattr_init(&attributes)
-        defer { unsafe posix_spawnattr_destroy(&attributes) }
-        unsafe posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETPGROUP))
-        var arguments = unsafe (["mesh"] + words).map { unsafe strdup($0) } + [nil]
-        defer {
-            for index in words.indices { unsafe free(arguments[index + 1]) }
-            unsafe free(arguments[0])
-        }
-        var process = pid_t()
-        let status = unsafe posix_spawn(&process, "/proc/self/exe", &actions, &attributes, &arguments, environ)
-        guard status == 0 else { throw UsageError("cannot start a node: \(Files.text(of: status))") }
-        return process
     }
 
     /// Reads the process's output, and writes the queued commands.

@@ -3,7 +3,7 @@
 /// Help and shell completions are generated from these definitions.
 package struct Subcommand: Sendable {
     package var name: String
-    var group: Group
+    package var group: Group
     package var summary: String
     /// The operands as the usage line shows them.
     package var operands: String
@@ -35,7 +35,7 @@ package struct Subcommand: Sendable {
     /// The subcommands of this executable.
     ///
     /// An application with custom protocols gets only the subcommands that apply to them.
-    static let all: [Subcommand] =
+    package static let all: [Subcommand] =
         CommandLineTool.current.customSubjects.isEmpty
         ? simulationSubcommands + [TestSubcommand.definition, RunSubcommand.definition]
             + CommandLineTool.current.nodes.subcommands

@@ -67,7 +67,14 @@ struct PeerCommandTests {
         let result = try session("\n/dm  \(b) two  words\n//etc\n/status\n/peers\n/quit\n/unknown\n")
         #expect(result.status == 0 && result.output.contains("committed") && result.output.contains("connected"))
         #expect(nodes.eventually { hasPrinted("\(a) (direct): two  words") && hasPrinted("\(a): /etc") })
-        for (line, error) in [("/peer", "\"/peers\"?"), ("/dm b", "a node and a text"), ("/quit now", "no operands")] {
+        let typedCommands = "/set colour 'light  blue'\n/get colour\n/channel append c s it's\n/channel read c s\n"
+        let output = try session(typedCommands).output
+        #expect(output.hasPrefix("light  blue") && output.contains("it's"))
+        #expect(try session("/get missing\nnot sent\n").status == 1)
+        for (line, error) in [
+            ("/peer", "\"/peers\"?"), ("/dm b", "a node and a text"), ("/quit now", "no operands"),
+            ("/set colour", "standard input cannot be read"), ("/set colour 'red", "not closed"),
+        ] {
             let failed = try session("\(line)\nnot sent\n")
             #expect(failed.status == 2 && failed.error.contains(error) && failed.output.isEmpty, "\(line)")
         }
