@@ -2,6 +2,7 @@
 
 import json
 import os
+import random
 import re
 import shlex
 import subprocess
@@ -9,7 +10,7 @@ from unittest import mock
 from xml.etree import ElementTree
 
 from programs import races
-from support import MESH, MeshTest
+from support import IS_LONG, MESH, MeshTest
 
 
 class ThreadTest(MeshTest):
@@ -131,6 +132,19 @@ class WaitTests(ThreadTest):
         pause = re.search(r"computed for long.* --preempt (\S+)", self.mesh("run", "--", "./test", status=1))[1]
         self.mesh("run", "--preempt", pause, "--", "./test")
         self.mesh("run", "--seed", "1..3", "--", "./test")
+
+    def test_no_number_of_computations_starves_a_timer(self):
+        self.build(races.COMPUTATIONS, "-O1", "-DROUNDS=200000000")
+        before = os.times().children_user
+        subprocess.run(["./test", "c"], cwd=self.folder, check=True)
+        # Mesh notices a computation after 0.8 s.
+        self.build(races.COMPUTATIONS, "-O1", f"-DROUNDS={200_000_000 * 1.3 / (os.times().children_user - before):.0f}")
+        for seed in range(6 if IS_LONG else 1):
+            choose = random.Random(seed)
+            kinds = "c" * 2 + "".join(choose.sample("ct", 2))
+            with self.subTest(kinds):
+                self.mesh("run", "--seed", "1..12" if IS_LONG else "1..2", "--", "./test", kinds)
+        self.mesh("run", "--seed", "1..2", "--", "./test", "c", "fails", status=1)
 
     def test_a_long_computation_is_no_spin(self):
         self.build(races.LONG_COMPUTATION, "-O0")

@@ -83,6 +83,23 @@ static void *stop(void *unused) { usleep(5000); flag = 1; return 0; }
 int main(void) { both(work, stop); }
 """
 
+# Each letter of its argument is a computation beside a timer; one with "t" must be ended by that timer.
+COMPUTATIONS = """
+static void *tick(void *unused) { for (;;) { usleep(5000); flag = 1; } }
+int main(int number, char **words) {
+    start(tick);
+    for (char *kind = words[1]; *kind; kind++) {
+        unsigned long x = 3;
+        flag = 0;
+        for (long i = 0; i < ROUNDS && (*kind != 't' || !flag); i++) x = x * x + 1;
+        count = x;
+        if (*kind == 't' && !flag) return 1;
+        usleep(100);
+    }
+    return number > 2;
+}
+"""
+
 SERVER_WITH_RACE = """
 static void bump(void) { count++; }
 static void *work(void *unused) {

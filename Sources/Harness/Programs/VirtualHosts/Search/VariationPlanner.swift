@@ -13,8 +13,9 @@ package struct VariationPlanner: Sendable {
 
     /// The time slices of the loops that earlier runs have met.
     package private(set) var loops: [Preemption] = []
-    /// The pauses in long computations that an earlier run has needed; `nil` once one has needed too many.
-    private var pauses: [Preemption]? = []
+    /// The pauses in long computations that earlier runs have needed.
+    private var pauses: [Preemption] = []
+    private var hasManyComputations: Bool = false
     private var profiles: [Profile] = []
 
     /// One in so many seeds takes samples; those of a short run cost as much as the run itself.
@@ -28,16 +29,19 @@ package struct VariationPlanner: Sendable {
 
     package init() {}
 
-    private var mayPreempt: Bool { preemptions == nil && delayLimit >= Self.usualDelays.shortest }
+    package var mayPreempt: Bool { preemptions == nil && delayLimit >= Self.usualDelays.shortest }
 
     /// Whether a run should start again with a pause in a long computation; see ``ThreadEvent/computes(_:)``.
-    package var pausesComputations: Bool { mayPreempt && pauses != nil }
+    package var pausesComputations: Bool { mayPreempt && !hasManyComputations }
 
     /// Takes the pauses that a run has needed; a later seed may meet them too early, so they count as delays.
     package mutating func add(pauses needed: [Preemption], areEnough: Bool) {
-        guard pauses != nil, !needed.isEmpty else { return }
-        let share: Int = delayLimit / (2 * Self.pauseLimit) / Time.microsecond * Time.microsecond
-        pauses = areEnough ? needed.filter { $0.delay ?? 0 <= share } : nil
+        let limit: Int = 2 * Self.pauseLimit
+        for pause in needed where pause.delay ?? 0 <= delayLimit / (2 * limit) {
+            pauses.removeAll { ($0.program, $0.process, $0.thread) == (pause.program, pause.process, pause.thread) }
+            pauses = (pauses + [pause]).suffix(limit)
+        }
+        if !areEnough { hasManyComputations = true }
     }
 
     package mutating func add(_ profile: Profile) {
@@ -67,7 +71,7 @@ package struct VariationPlanner: Sendable {
         }
         variation.processorCount = processorCount ?? variation.processorCount
         variation.date = date ?? variation.date
-        variation.preemptions = loops + (pauses ?? []) + (preemptions ?? variation.preemptions)
+        variation.preemptions = loops + pauses + (preemptions ?? variation.preemptions)
         return (variation, takesSamples)
     }
 
@@ -92,7 +96,7 @@ package struct VariationPlanner: Sendable {
         let breakpointCount: Int = kind == 0 ? 0 : Preemption.addressLimit - loops.count
         let lateCount: Int = kind < 2 ? random.magnitude(1, kind == 0 ? 64 : 4) : 0
         let longest: Int = random.number(below: 8) == 0 ? delayLimit : min(delayLimit, Self.usualDelays.longest)
-        var (chosen, budget): ([Preemption], Int) = ([], (pauses ?? []).reduce(delayLimit) { $0 - ($1.delay ?? 0) })
+        var (chosen, budget): ([Preemption], Int) = ([], pauses.reduce(delayLimit) { $0 - ($1.delay ?? 0) })
         let process: Profile.Process = Self.process(of: profile, &random)
         for index in 0..<breakpointCount + lateCount where budget >= Self.usualDelays.shortest {
             let (least, most) = (Self.usualDelays.shortest / Time.microsecond, min(longest, budget) / Time.microsecond)

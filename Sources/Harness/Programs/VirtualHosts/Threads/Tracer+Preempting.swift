@@ -50,7 +50,9 @@ extension Tracer {
 
     private func delay(_ thread: TracedThread, by preemption: Preemption) {
         thread.lateUntil = now + (preemption.delay ?? 0)
-        if preemption.address != nil { thread.callsAtInterruption = thread.callCount }
+        if preemption.address != nil, preemption.delay ?? 0 >= Self.computation.pause {
+            thread.callsAtInterruption = thread.callCount
+        }
         events.append(.threads(.preempted(preemption, thread.report(at: now))))
         if preemption == settings.haltingPreemption { isHalted = true }
     }

@@ -10,6 +10,7 @@ struct RunWatch {
     var isOverLimit: Bool = false
     /// Whether the thread is to be reported as ``ThreadEvent/computes(_:)``.
     var isOverdue: Bool = false
+    var mayReport: Bool = true
 }
 
 /// Threads that wait in a loop without a call.
@@ -23,7 +24,7 @@ extension Tracer {
     /// The rounds in a time slice, each of which costs a stop.
     private static let sliceRounds: Int = 100
     /// The processor time after which a real scheduler has long let others run, and the longest usual such break.
-    private static let computation: (length: Int, pause: Int) = (500 * Time.millisecond, 100 * Time.millisecond)
+    static let computation: (length: Int, pause: Int) = (500 * Time.millisecond, 100 * Time.millisecond)
     /// A loop that has lasted this long in virtual time counts as endless.
     private static let longestLoop: Int = 3_600 * Time.second
 
@@ -34,7 +35,7 @@ extension Tracer {
         watch.start = watch.start ?? time
         let hasCompany: Bool = mayInterrupt && mayBeReleased(thread)
         if elapsed >= watch.nextCheck {
-            watch.nextCheck = elapsed + (watch.firstProcessorTime == nil ? 0 : Time.second / 4)
+            watch.nextCheck = elapsed + (watch.firstProcessorTime == nil ? 0 : Time.second / 16)
             let (isRunning, processorTime) = elapsed < Time.second / 4 ? (true, nil) : Self.activity(of: thread)
             watch.firstProcessorTime = watch.firstProcessorTime ?? processorTime
             // A thread on a busy machine may run only a part of the time.
@@ -58,11 +59,16 @@ extension Tracer {
             || queues.unblocked.contains { $0 !== thread && canRun($0) }
     }
 
-    /// Whether something else was due if the computation had taken virtual time, and it has not been interrupted.
+    /// Whether something else was due if the computation had taken virtual time.
+    ///
+    /// A pause has made up for that, except for the threads that were late throughout it.
     private func keepsOthersWaiting(_ thread: TracedThread, for time: Int) -> Bool {
-        thread.callsAtInterruption != thread.callCount
-            && (queues.unblocked.contains { $0 !== thread && canRun($0) } || nextDeadline ?? .max < now + time)
+        guard watch.mayReport else { return false }
+        guard thread.callsAtInterruption != thread.callCount else { return longestLateness > 0 }
+        return queues.unblocked.contains { $0 !== thread && canRun($0) } || nextDeadline ?? .max < now + time
     }
+
+    private var longestLateness: Int { queues.unblocked.reduce(0) { max($0, $1.lateUntil - now) } }
 
     private static var realTime: Int {
         let time: Buffer = Buffer(count: Time.byteCount)
@@ -97,10 +103,11 @@ extension Tracer {
     }
 
     private func reportComputation(of thread: TracedThread) {
-        var pause: Preemption = Preemption(program: thread.process.program, delay: Self.computation.pause)
+        let length: Int = Self.computation.pause + longestLateness / Time.microsecond * Time.microsecond
+        var pause: Preemption = Preemption(program: thread.process.program, delay: length)
         (pause.process, pause.thread) = (thread.process.number, thread.number)
         (pause.calls, pause.address) = (thread.callCount, thread[.rip])
-        (watch.isOverdue, thread.callsAtInterruption) = (false, thread.callCount)
+        (watch.isOverdue, watch.mayReport, thread.callsAtInterruption) = (false, false, thread.callCount)
         events.append(.threads(.computes(pause)))
     }
 

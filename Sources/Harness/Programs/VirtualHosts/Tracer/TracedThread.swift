@@ -88,7 +88,7 @@ final class TracedThread: Waiter {
     var lastCallTime: Int = 0
     /// The time before which it does not run.
     var lateUntil: Int = 0
-    /// Its ``callCount`` when it last lost the processor between two calls, or was reported for keeping it.
+    /// Its ``callCount`` when it last had a long pause between two calls, or was reported for keeping it.
     var callsAtInterruption: Int?
     /// The addresses in its debug registers.
     var breakpoints: [Int] = []

@@ -24,8 +24,8 @@ struct RunResult: Sendable {
     var preemptions: [(preemption: Preemption, thread: ThreadReport)] = []
     /// A loop that needs time slices, for which the run was abandoned.
     var loop: Preemption?
-    /// The pause that the first long computation lacks.
-    var missingPause: Preemption?
+    /// The pause that each long computation lacks.
+    var missingPauses: [Preemption] = []
     var profile: Profile
     var changes: FileChanges = FileChanges()
     /// The assertions that some run must satisfy, and whether this one has.
@@ -66,12 +66,12 @@ struct RunResult: Sendable {
     /// The lines that say why it has ended, and what may be to blame besides the program.
     var remarks: [String] {
         let advice: String = "a thread has computed for long, in no virtual time; to let others run, add --preempt "
-        return [reason, missingPause.map { advice + $0.text }].compactMap { $0.map { "mesh: \($0)" } }
+        return [reason, missingPauses.first.map { advice + $0.text }].compactMap { $0.map { "mesh: \($0)" } }
     }
 
     func failsLike(_ other: RunResult) -> Bool {
         status == other.status && isStuck == other.isStuck && loop == nil
-            && (missingPause == nil || other.missingPause != nil)
+            && missingPauses.count <= other.missingPauses.count
             && (brokenAssertion == nil) == (other.brokenAssertion == nil)
     }
 

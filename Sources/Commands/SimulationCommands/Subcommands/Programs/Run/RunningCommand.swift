@@ -68,7 +68,7 @@ struct RunningCommand {
             }
             Terminal.error("mesh: a loop makes no system call; to repeat such runs, add --preempt \(slices.text)")
         case .computes(let pause):
-            result.missingPause = result.missingPause ?? pause
+            result.missingPauses.append(pause)
             return duties.endsAtComputation
         case .stalled(let isCertain):
             result.isStuck = true

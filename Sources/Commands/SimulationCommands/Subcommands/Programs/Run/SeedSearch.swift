@@ -111,14 +111,20 @@ struct SeedSearch {
                 pauses = []
                 continue
             }
-            if duties.endsAtComputation, let pause = trial.result.missingPause {
+            if duties.endsAtComputation, let pause = trial.result.missingPauses.first {
                 pauses.append(pause)
                 variation.preemptions.insert(pause, at: 0)
                 continue
             }
-            knowledge.planner.withLock { [pauses, areEnough = trial.result.missingPause == nil] in
-                $0.add(pauses: pauses, areEnough: areEnough)
+            let areEnough: Bool = trial.result.missingPauses.isEmpty
+            if isIsolated, trial.result.status != 0, knowledge.planner.withLock({ $0.mayPreempt }) {
+                var check: StarvationCheck = StarvationCheck(command, seed: seed, variation, trial.result)
+                check.run(while: isWanted)
+                guard isWanted() else { return nil }
+                (variation, pauses) = (check.variation, pauses + check.pauses)
+                trial = Trial(variation: variation, result: check.result)
             }
+            knowledge.planner.withLock { [pauses] in $0.add(pauses: pauses, areEnough: areEnough) }
             if takesSamples { knowledge.planner.withLock { [profile = trial.result.profile] in $0.add(profile) } }
             if command.options.verifies {
                 trial.difference = command.difference(from: trial.result, seed: seed, variation)
