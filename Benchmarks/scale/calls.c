@@ -1,4 +1,4 @@
-// Repeats a call beside blocked threads: calls futex|tcp|locks|handler BLOCKED ROUNDS.
+// Repeats a call beside blocked threads: calls futex|tcp|locks|semop|handler BLOCKED ROUNDS.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <linux/filter.h>
@@ -59,8 +59,8 @@ static void handle_in_process(void) {
 int main(int count, char **words) {
     if (count != 4) return 2;
     pthread_t thread;
-    int ends[2], word = 0, uses_tcp = !strcmp(words[1], "tcp");
-    int set = strcmp(words[1], "locks") ? -1 : semget(IPC_PRIVATE, 1, 0600);
+    int ends[2], word = 0, uses_tcp = !strcmp(words[1], "tcp"), uses_set = !strcmp(words[1], "semop");
+    int set = uses_set || !strcmp(words[1], "locks") ? semget(IPC_PRIVATE, 2, 0600) : -1;
     for (int index = 0; index < atoi(words[2]) + uses_tcp; index++) {
         if (set < 0 && index % 2 == 0) connect_pair(ends);
         void *(*wait)(void *) = set >= 0 ? wait_for_semaphore : index % 2 == 0 ? echo : wait_for_a_day;
@@ -69,7 +69,8 @@ int main(int count, char **words) {
     usleep(100000);
     if (!strcmp(words[1], "handler")) handle_in_process();
     for (int round = atoi(words[3]); round > 0; round--) {
-        if (!uses_tcp) syscall(SYS_futex, &word, FUTEX_WAKE_PRIVATE, 1);
+        if (uses_set && semop(set, &(struct sembuf){.sem_num = 1, .sem_op = round % 2 ? -1 : 1}, 1)) abort();
+        if (!uses_tcp && !uses_set) syscall(SYS_futex, &word, FUTEX_WAKE_PRIVATE, 1);
         if (uses_tcp && (write(ends[0], &word, 1) != 1 || read(ends[0], &word, 1) != 1)) abort();
     }
     return set >= 0 && semctl(set, 0, IPC_RMID);

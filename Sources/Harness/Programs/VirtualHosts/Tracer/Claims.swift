@@ -20,7 +20,21 @@ struct Claims {
         }
     }
 
-    private var queues: [Object: [Claim]] = [:]
+    /// The claims with one request; those that have ended are dropped when they are met, or when they abound.
+    private struct Line {
+        var claims: ArraySlice<Claim> = []
+        var countAtPruning: Int = 0
+
+        mutating func append(_ claim: Claim) {
+            if claims.count >= 2 * countAtPruning {
+                claims = ArraySlice(claims.filter(\.isPending))
+                countAtPruning = claims.count + 1
+            }
+            claims.append(claim)
+        }
+    }
+
+    private var lines: [Object: [[Int]: Line]] = [:]
     private var count: Int = 0
 
     /// Adds the present call of a thread, unless it has blocked before.
@@ -28,13 +42,31 @@ struct Claims {
         guard thread.call.claim == nil else { return }
         count += 1
         thread.call.claim = count
-        queues[object] = pending(at: object) + [Claim(thread: thread, request: request, number: count)]
+        lines[object, default: [:]][request, default: Line()].append(
+            Claim(thread: thread, request: request, number: count))
     }
 
     mutating func pending(at object: Object) -> [Claim] {
-        queues[object]?.removeAll { !$0.isPending }
-        if queues[object]?.isEmpty == true { queues[object] = nil }
-        return queues[object] ?? []
+        dropEnded(at: object)
+        return (lines[object] ?? [:]).values.flatMap(\.claims).filter(\.isPending).sorted { $0.number < $1.number }
+    }
+
+    /// The first thread with each request, apart from one.
+    fileprivate mutating func heads(at object: Object, besides other: TracedThread) -> [TracedThread] {
+        dropEnded(at: object)
+        let heads: [Claim] = (lines[object] ?? [:]).values.compactMap { line in
+            line.claims.first { $0.thread !== other && $0.isPending }
+        }
+        return heads.sorted { $0.number < $1.number }.map(\.thread)
+    }
+
+    private mutating func dropEnded(at object: Object) {
+        guard var all = lines.removeValue(forKey: object) else { return }
+        for request in Array(all.keys) {
+            while all[request]?.claims.first?.isPending == false { all[request]?.claims.removeFirst() }
+            if all[request]?.claims.isEmpty == true { all[request] = nil }
+        }
+        if !all.isEmpty { lines[object] = all }
     }
 }
 
@@ -43,11 +75,7 @@ extension Tracer {
     ///
     /// One that succeeds hands over again.
     func handOver(_ object: Claims.Object, from giver: TracedThread) {
-        var requests: Set<[Int]> = []
-        let first: [TracedThread] = claims.pending(at: object).filter {
-            $0.thread !== giver && requests.insert($0.request).inserted
-        }
-        .map(\.thread)
+        let first: [TracedThread] = claims.heads(at: object, besides: giver)
         for thread in first { thread.wait = nil }
         servedThreads = first + servedThreads.filter { thread in !first.contains { $0 === thread } }
     }
