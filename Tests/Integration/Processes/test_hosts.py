@@ -119,6 +119,10 @@ class MachineTests(MeshTest):
         date = re.search(r'date "(.*)"', (self.folder / "shop/shop.mesh").read_text())[1]
         self.assertIn((datetime.date.fromisoformat(date) - today).days, [1, 2])
 
+    def test_a_node_that_never_becomes_ready_is_no_pass(self):
+        self.scenario('  ready prints "n1"', "import os, time\nprint(os.environ['MESH_HOST'])\ntime.sleep(9)", nodes=2)
+        self.assertIn('"ready" is not true of n2', self.mesh("replay", "test.mesh", status=3))
+
     def test_statistics_are_constant_and_cause_no_warning(self):
         names = "diskstats vmstat net/dev net/netstat net/snmp net/sockstat pressure/cpu sys/fs/file-nr self/io"
         script = f"cd /proc; cat {names} /sys/block/*/stat /sys/block/*/queue/rotational 2>/dev/null; true"
@@ -135,14 +139,16 @@ class MachineTests(MeshTest):
             "bit-rot on n1", "crash n1 for 1ms", "crash n1 losing unsynced for 1ms", "crash n1 wiped for 1ms",
             "save disk on n1", "roll back disk on n1",
         ]
-        listing = "find . /tmp /etc/hosts /etc/passwd /dev/null -maxdepth 1 -printf '%p %T@ %A@ %C@\\\\n'"
+        # The other entries of /tmp are the machine's, and come and go.
+        listing = "find . * /tmp $(ls -d /tmp/own 2>/dev/null) /etc/hosts /etc/passwd /dev/null -maxdepth 0"
+        listing += " -printf '%p %T@ %A@ %C@\\\\n'"
         start = time.time() - 60
         for seed in range(12):
             choose = random.Random(seed)
-            places = ["a", "b", "c", "/tmp/a"]
+            places = ["a", "b", "c", "/tmp/own"]
             lines = [choose.choice(steps).format(choose.choice(places)) for _ in range(16)]
             setup, script = (f"({'; '.join(part)}) 2>/dev/null" for part in (lines[:8], lines[8:]))
-            body = f'  setup "{setup}; :"\n  run process "{script}; {listing}; sleep 9"\ntimeline'
+            body = f'  setup "{setup}; touch d"\n  run process "{script}; {listing}; sleep 9"\ntimeline'
             body += "".join(f"\n  at {second}s {choose.choice(faults)}" for second in (1, 2, 3))
             self.scenario(body + "\n  at 4s crash n1 for 1ms")
             lines = self.lines(seed=seed)

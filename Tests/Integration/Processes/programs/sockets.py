@@ -11,6 +11,7 @@ import random
 import select
 import socket
 import struct
+import subprocess
 import sys
 import termios
 import threading
@@ -37,6 +38,12 @@ def outcome(call, *arguments):
         return call(*arguments)
     except OSError as error:
         return errno.errorcode.get(error.errno, type(error).__name__)
+
+
+def events(end, kind):
+    poll = kind()
+    poll.register(end, select.POLLIN)
+    return [ready for _, ready in poll.poll(0)]
 
 
 def connection(family=V4):
@@ -99,7 +106,7 @@ def generated_datagrams():
                 (end.sendto, bytes([number]), place), (end.send, bytes([number])), (end.recv, 9), (end.recv, 9),
                 (end.getsockopt, socket.SOL_SOCKET, socket.SO_ERROR), (ends[0].connect, place),
             ])
-            steps += [call[0].__name__, outcome(*call)]
+            steps += [call[0].__name__, outcome(*call), events(end, select.poll), events(end, select.epoll)]
         print(*steps)
         for end in ends:
             end.close()
@@ -126,7 +133,8 @@ def generated_states_of_a_connection():
                 ends[side].shutdown(socket.SHUT_WR)
             # Linux shows a side that has shut down first in two states, by the delay of an acknowledgement.
             steps += [ends[side].getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1) for side in writers]
-        print(*steps)
+        time.sleep(0.001)
+        print(*steps, [outcome(end.getpeername) == "ENOTCONN" for end in ends])
 
 
 @program
@@ -143,7 +151,7 @@ def generated_calls_in_any_state():
                 (end.bind, ("127.0.0.1", 0)), (end.listen,), (end.accept,), (end.send, b"a"), (end.recv, 1),
                 (end.connect, server.getsockname()), (end.connect, server.getsockname()),
                 (end.connect, ("127.0.0.1", 9)), (end.getsockopt, socket.SOL_SOCKET, socket.SO_ERROR),
-                (end.getsockopt, level, option),
+                (end.getsockopt, level, option), (events, end, select.poll),
                 (end.shutdown, choose.randrange(4)), (end.setsockopt, level, option, choose.choice([-2, 0, 9, 40_000])),
             ]
             for _ in range(6):
@@ -159,6 +167,31 @@ def generated_calls_in_any_state():
             if kind == socket.SOCK_STREAM and end.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN):
                 steps.append([len(ready) for ready in select.select([end], [end], [], 0)])
         print(*steps)
+
+
+@program
+def generated_sockets_are_listed():
+    """Sockets of any kind bind, listen, connect and close, and each tool lists those that are left."""
+    for seed in range(6):
+        choose, ends = random.Random(seed), []
+        ports = range(7100 + 10 * seed, 7106 + 10 * seed)
+        for port in ports:
+            end, address = random_socket(choose, choose.choice([socket.SOCK_STREAM, socket.SOCK_DGRAM]))
+            ends.append(end)
+            for call in [(end.bind, (address, port)), (end.listen,)][: choose.randint(1, 4)]:
+                outcome(*call)
+            if choose.random() < 0.5:
+                ends.append(socket.socket(end.family, end.type))
+                outcome(ends[-1].bind, (address, port + 1000))
+                outcome(ends[-1].connect, (address, port))
+            if choose.random() < 0.2:
+                end.close()
+        for tool in (["ss", "-Hantu"], ["ss", "-Hlnt"], ["ss", "-Hanu6"]):
+            rows = [line.split() for line in subprocess.check_output(tool, text=True).splitlines()]
+            rows = [row for row in rows if int(row[-2].rpartition(":")[2]) % 1000 in [port % 1000 for port in ports]]
+            print(seed, sorted((*row[:-4], row[-2].rpartition(":")[2]) for row in rows))
+        for end in ends:
+            end.close()
 
 
 @program

@@ -220,6 +220,10 @@ struct ProcessCluster: Sendable {
             }
         }
         if let reason = driver?.openReason { return reason }
+        let running: [NodeID] = hosts.filter { $0.service != nil }.compactMap(\.node)
+        if history.faults.calmSince == .zero, running.contains(where: { !directory[$0].isReady }) {
+            return "without any fault, " + directory.reasonToWait(for: nil, among: running)
+        }
         guard !hasExpectations, !history.isEmpty else { return nil }
         return "nothing checks the operations that the programs print; expect \"always process-history\""
     }

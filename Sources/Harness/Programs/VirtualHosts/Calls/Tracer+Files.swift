@@ -117,9 +117,11 @@ extension Tracer {
 
     private func allocate(_ thread: TracedThread) -> Outcome {
         let (offset, count) = (thread[.offset], thread[.count])
-        guard let disk, let file = thread.file, let status = file.status, disk.holds(status),
-            (0..<1 << 50).contains(offset), (1..<1 << 50).contains(count)
+        guard let file = thread.file, let status = file.status, (0..<1 << 50).contains(offset),
+            (1..<1 << 50).contains(count)
         else { return .pass }
+        identities.touch(status.id, at: clock.date)
+        guard let disk, disk.holds(status) else { return .pass }
         let (mode, end, keepSize) = (thread[.flags].int32, offset + count, 1)
         let onlyReserves = mode == 0 || mode == keepSize
         if onlyReserves, disk.hits(.full) { return .result(Errno.noSpace) }
@@ -169,7 +171,9 @@ extension Tracer {
         guard let disk else { return .pass }
         guard call != .sync, call != .syncfs else { return wait(for: disk.beginSync(of: nil), result: 0) }
         guard call != .msync else {
-            let extents = syncedMappings(of: thread).map(\.extent)
+            let mappings: [FileMapping] = syncedMappings(of: thread)
+            for id in mappings.compactMap(\.file?.status?.id) { identities.touch(id, at: clock.date) }
+            let extents = mappings.map(\.extent)
             return extents.isEmpty ? .pass : wait(for: disk.beginSync(of: extents), result: 0)
         }
         guard let status = thread.file?.status, disk.holds(status) else { return .pass }

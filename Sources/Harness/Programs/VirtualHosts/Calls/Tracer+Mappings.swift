@@ -10,9 +10,10 @@ struct FileMapping {
 /// The shared mappings of files, through which programs write without a call.
 extension Tracer {
     func map(_ thread: TracedThread) -> Outcome {
-        guard let disk, let file = thread.file, let status = file.status, disk.holds(status),
-            file.flags.has(OpenFlag.readWrite)
-        else { return .pass }
+        guard let file = thread.file, let status = file.status, file.flags.has(OpenFlag.readWrite) else { return .pass }
+        // No stop tells of a write, so the date changes when one becomes possible, and at each `msync`.
+        if thread[.protection].has(MemoryFlag.writable) { identities.touch(status.id, at: clock.date) }
+        guard let disk, disk.holds(status) else { return .pass }
         if thread[.protection].has(MemoryFlag.writable) {
             disk.log.willMap(file, status)
         } else if case let address = execute(thread), address > 0 {
@@ -28,7 +29,9 @@ extension Tracer {
             protectedMappings.contains(where: { addresses.overlaps($0..<$0 + $1) })
         else { return }
         for file in mappings(at: addresses, of: thread).compactMap(\.file) {
-            if let status = file.status { disk?.log.willMap(file, status) }
+            guard let status = file.status else { continue }
+            disk?.log.willMap(file, status)
+            identities.touch(status.id, at: clock.date)
         }
     }
 

@@ -11,11 +11,29 @@ extension Tracer {
         if readyEvents.count < limit * EventSet.eventSize { readyEvents = Buffer(count: limit * EventSet.eventSize) }
         let count = system(.epoll_wait, descriptor, readyEvents, limit, 0)
         guard count == 0 else {
-            return .result(thread.write(readyEvents.prefix(EventSet.eventSize * count), at: thread[.entries]) + count)
+            var events: [UInt8] = readyEvents.prefix(EventSet.eventSize * count)
+            if network.hasRefusedDatagrams { addRefusals(to: &events, of: descriptor) }
+            return .result(thread.write(events, at: thread[.entries]) + count)
         }
         (thread.call.signalMask, thread.call.restarts, thread.call.descriptor) = (thread[.mask], false, descriptor)
         let wait = Wait.descriptors([(descriptor, PollEvent.readable)])
         return block(thread, wait, until: deadline(after: thread.timeout), timeoutResult: 0)
+    }
+
+    /// The kernel describes each member of a set as `tfd: 5 events: 19 data: 5 pos:0 ino:61af sdev:7`.
+    private func addRefusals(to events: inout [UInt8], of set: Descriptor) {
+        let refused: [Socket] = network.ports.allSockets.filter { !$0.isStream && $0.error != nil }
+        guard !refused.isEmpty else { return }
+        for line in Path("/proc/self/fdinfo/\(set.number)").wholeContent.text.split(separator: "\n") {
+            let words: [Substring] = line.split { $0.isWhitespace || $0 == ":" }
+            guard words.count >= 10, let data = UInt(words[5], radix: 16),
+                let socket = refused.first(where: { $0.id?.inode == Int(words[9], radix: 16) })
+            else { continue }
+            for offset in stride(from: 0, to: events.count, by: EventSet.eventSize)
+            where events.field(at: offset + 4) == Int(bitPattern: data) {
+                events.setField(at: offset, size: 4, to: socket.events(ofPair: events.field(at: offset, size: 4)))
+            }
+        }
     }
 
     func poll(_ thread: TracedThread) -> Outcome {
@@ -70,13 +88,15 @@ extension Tracer {
         let files = interests.map { $0.number < 0 ? nil : thread.descriptor($0.number) }
         var entries = zip(files, interests).map { PollEntry($0?.number ?? -1, $1.events) }
         entries.poll()
-        return (
-            files.indices.map { files[$0] == nil && interests[$0].number >= 0 ? PollEvent.invalid : entries[$0].ready },
-            .descriptors(
-                files.indices.compactMap { index in
-                    entries[index].ready == 0 ? files[index].map { ($0, interests[index].events) } : nil
-                })
-        )
+        let ready: [Int] = files.indices.map { index in
+            guard let file = files[index] else { return interests[index].number >= 0 ? PollEvent.invalid : 0 }
+            return (file.status.flatMap { self.files[$0] } as? Socket)?.events(ofPair: entries[index].ready)
+                ?? entries[index].ready
+        }
+        let waits: DescriptorWaits.Interests = files.indices.compactMap { index in
+            entries[index].ready == 0 ? files[index].map { ($0, interests[index].events) } : nil
+        }
+        return (ready, .descriptors(waits))
     }
 
     /// Blocks a transfer until a descriptor is ready, unless the call must not wait or the socket's timeout ends.
@@ -94,7 +114,10 @@ extension Tracer {
             let option = events == PollEvent.readable ? SocketOption.receiveTimeout : SocketOption.sendTimeout
             return descriptor.option(option).time(unit: Time.microsecond).flatMap { $0 == 0 ? nil : $0 }
         }
-        if thread.call.number != .splice { thread.call.descriptor = descriptor }
+        // A call that copies has two descriptors, of which only the target can be kept.
+        if thread.call.number != .splice, thread.call.number != .sendfile || events == PollEvent.writable {
+            thread.call.descriptor = descriptor
+        }
         // Only pipes and sockets have an inode each.
         let status = events == PollEvent.readable ? descriptor.status : nil
         let wait: Wait? = status.flatMap { [.pipe, .socket].contains($0.kind) ? .reading(descriptor, $0.id) : nil }

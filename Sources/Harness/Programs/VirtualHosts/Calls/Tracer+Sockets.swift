@@ -81,7 +81,7 @@ extension Tracer {
             thread.write(socket.local ?? socket.anyAddress, of: socket)
             return .result(0)
         case .getpeername:
-            guard socket.remote != nil, !socket.isConnecting, !socket.wasReset else {
+            guard socket.remote != nil, !socket.isConnecting, !socket.isStream || socket.link != nil else {
                 return .result(Errno.notConnected)
             }
             thread.write(socket.remote, of: socket)

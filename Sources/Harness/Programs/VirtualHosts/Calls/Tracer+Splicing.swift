@@ -4,6 +4,7 @@ extension Tracer {
 
     func sendFile(_ thread: TracedThread) -> Outcome {
         guard let source = thread.descriptor(thread[.source]) else { return .result(Errno.badDescriptor) }
+        if source.status?.kind == .socket, thread.file?.status?.kind == .pipe { return splice(thread) }
         guard let status = source.status, status.kind == .regular, !identities.isKernelFile(status) else {
             return .result(Errno.invalid)
         }

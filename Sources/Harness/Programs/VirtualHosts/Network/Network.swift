@@ -4,6 +4,8 @@ import MeshCore
 final class Network {
     var faults: TransferFaultInjector
     private(set) var ports: PortTable
+    /// Whether a socket of UDP has ever had an error, without which `epoll` needs no correction.
+    private(set) var hasRefusedDatagrams: Bool = false
     private let address: Int
     private var links: [Link.Key: Link] = [:]
     private var deadlines: DeadlineQueue<Link> = DeadlineQueue()
@@ -237,6 +239,7 @@ final class Network {
         let isRefusal = packet.kind == .unreachable
         let sockets = ports.sockets(at: packet.destination).filter { !$0.isStream }
         let connected = sockets.first { $0.remote == packet.source }
+        if isRefusal, connected != nil { hasRefusedDatagrams = true }
         guard !isRefusal else { return connected?.noteRefusal() ?? () }
         let open = sockets.filter { $0.remote == nil }
         let sharing = open.filter { $0.local == open[0].local && $0.isOn(SocketOption.reusePort) }

@@ -14,7 +14,7 @@ final class Socket: VirtualFile {
     private static let defaultBufferSize: Int = 212_992
     static let backlogLimit: Int = 4_096
     private static let defaultHopLimit: Int = 64
-    /// The least size of a buffer, and about what a datagram takes of it besides its payload.
+    /// The least size of a buffer, or half of it for sending, and about what a datagram takes besides its payload.
     private static let smallestBufferSize: Int = 2_304, datagramOverhead: Int = 768
 
     let isStream: Bool
@@ -68,6 +68,13 @@ final class Socket: VirtualFile {
 
     func takeError() -> Int? { error.take() }
 
+    /// Corrects what `poll` says of the program's end, where a Unix socket has no such state.
+    func events(ofPair events: Int) -> Int {
+        guard !isStream else { return remote == nil && backlog == nil && link == nil ? events | PollEvent.hangUp : events }
+        guard error != nil else { return events }
+        return PollEvent.error | (arrivals.isEmpty && !isReadShut ? events & ~PollEvent.readable : events)
+    }
+
     // MARK: Datagrams
 
     func header(to destination: Endpoint) -> DatagramHeader {
@@ -113,7 +120,8 @@ final class Socket: VirtualFile {
         switch option {
         case SocketOption.sendBuffer, SocketOption.receiveBuffer:
             // Linux doubles the size for its own bookkeeping.
-            let size: Int = max(2 * min(number, Self.defaultBufferSize), Self.smallestBufferSize)
+            let least: Int = Self.smallestBufferSize * (option == SocketOption.sendBuffer ? 2 : 1)
+            let size: Int = max(2 * min(number, Self.defaultBufferSize), least)
             options[option] = [UInt8](size, size: 4)
             if !isStream, option == SocketOption.receiveBuffer, size > Self.defaultBufferSize {
                 end?.setOption(SocketOption.sendBuffer, size / 2)
