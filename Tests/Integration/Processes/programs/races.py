@@ -86,13 +86,17 @@ int main(void) { both(work, stop); }
 # Each letter of its argument is a computation beside a timer; one with "t" must be ended by that timer.
 COMPUTATIONS = """
 static void *tick(void *unused) { for (;;) { usleep(5000); flag = 1; } }
+static __attribute__((noinline)) void compute(long rounds, char kind) {
+    unsigned long x = 3;
+    for (long i = 0; i < rounds && (kind != 't' || !flag); i++) x = x * x + 1;
+    count = x;
+}
 int main(int number, char **words) {
     start(tick);
     for (char *kind = words[1]; *kind; kind++) {
-        unsigned long x = 3;
+        compute(9, 'c');
         flag = 0;
-        for (long i = 0; i < ROUNDS && (*kind != 't' || !flag); i++) x = x * x + 1;
-        count = x;
+        compute(ROUNDS, *kind);
         if (*kind == 't' && !flag) return 1;
         usleep(100);
     }

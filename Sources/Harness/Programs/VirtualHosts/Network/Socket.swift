@@ -70,7 +70,7 @@ final class Socket: VirtualFile {
 
     /// Corrects what `poll` says of the program's end, where a Unix socket has no such state.
     func events(ofPair events: Int) -> Int {
-        guard !isStream else { return remote == nil && backlog == nil && link == nil ? events | PollEvent.hangUp : events }
+        if isStream { return remote == nil && backlog == nil && link == nil ? events | PollEvent.hangUp : events }
         guard error != nil else { return events }
         return PollEvent.error | (arrivals.isEmpty && !isReadShut ? events & ~PollEvent.readable : events)
     }

@@ -25,6 +25,8 @@ extension Tracer {
     private static let sliceRounds: Int = 100
     /// The processor time after which a real scheduler has long let others run, and the longest usual such break.
     static let computation: (length: Int, pause: Int) = (500 * Time.millisecond, 100 * Time.millisecond)
+    /// The code before a long loop may share its functions, so a pause waits for this many hits, or about 10 ms.
+    private static let pauseHits: Int = 1_000
     /// A loop that has lasted this long in virtual time counts as endless.
     private static let longestLoop: Int = 3_600 * Time.second
 
@@ -106,7 +108,7 @@ extension Tracer {
         let length: Int = Self.computation.pause + longestLateness / Time.microsecond * Time.microsecond
         var pause: Preemption = Preemption(program: thread.process.program, delay: length)
         (pause.process, pause.thread) = (thread.process.number, thread.number)
-        (pause.calls, pause.address) = (thread.callCount, thread[.rip])
+        (pause.calls, pause.address, pause.hits) = (thread.callCount, thread[.rip], Self.pauseHits)
         (watch.isOverdue, watch.mayReport, thread.callsAtInterruption) = (false, false, thread.callCount)
         events.append(.threads(.computes(pause)))
     }
