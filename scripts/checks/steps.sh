@@ -42,6 +42,7 @@ steps=(
     "packages|integration|beside|the archive, the Debian package and the wheel work when installed in an empty folder, and so does mesh new"
     "bench|integration|beside|the benchmarks run and allocate no more than Benchmarks/thresholds.txt allows"
     "more-tabs|long|turn|fifteen tabs deliver every message, closed channels reach only their members, stores refuse without a majority, and tabs recover from a blocked network and from being frozen"
+    "arm64|long|turn|the tab's core builds as a C library for arm64, on which recordings of tabs replay under qemu-user"
     "more-processes|long|turn|programs in six languages repeat byte for byte 100 times, and etcd and SQLite hold for 200 seeds"
     "more-real-nodes|long|turn|the same holds in 200 runs of real nodes, and in 20 that upgrade from each of the last two releases"
     "mixed|long|turn|a node of 57d61206 works in an overlay, and its attached databases work beside upgraded ones"
@@ -291,6 +292,11 @@ step_overlay() { Tests/Integration/Overlay/run; }
 step_tabs() { needs_wasm && Tests/Integration/Tabs/run; }
 
 step_simulated-rooms() { needs_wasm && Tests/Integration/Rooms/run; }
+
+step_arm64() {
+    needs_wasm && scripts/build/build-arm64 &&
+        MESH_ARM64_HOST="$PWD/.build/arm64/replay" Tests/Integration/Tabs/run recording
+}
 
 step_more-tabs() { needs_wasm && Tests/Integration/Tabs/run --long; }
 

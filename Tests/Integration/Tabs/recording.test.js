@@ -25,6 +25,14 @@ function assertHeld(files, properties) {
     assert.equal(status, 0, stdout + stderr);
     assert.match(stdout, /replayed \d\d+ steps, with the same outputs/);
     for (const property of properties) assert.match(stdout, new RegExp(`held +room-${property}`));
+    assertOnArm64(files, 0);
+}
+
+/** Asserts the status of the example host of the C library, if it has been built. */
+function assertOnArm64(files, expected) {
+    if (!process.env.MESH_ARM64_HOST) return;
+    const { status, stderr } = spawnSync("qemu-aarch64", [process.env.MESH_ARM64_HOST, ...files], { encoding: "utf8" });
+    assert.equal(status, expected, stderr);
 }
 
 const untilText = (tab, text) => tab.untilEqual(() => window.room.channel("doc").text("text").value, text);
@@ -47,6 +55,7 @@ export const tests = {
             assert.match(mesh("replay", save(bytes.subarray(0, -1))).stderr, /ends within step/);
             bytes.write("replaced", bytes.indexOf("recorded"));
             assert.equal(mesh("replay", save(bytes)).status, 4);
+            assertOnArm64([save(bytes)], 4);
         }
     },
 
