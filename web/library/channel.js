@@ -24,6 +24,32 @@ import { Watchable } from "./watchable.js";
  */
 
 /**
+ * An edit in the history of a channel.
+ * @typedef {object} Revision
+ * @property {string} id
+ * @property {string} author
+ * @property {number} time Milliseconds since 1970.
+ * @property {string} stream
+ * @property {string[]} keys The keys of the maps around the CRDT, as they are stored.
+ * @property {string} type
+ * @property {string} operation
+ * @property {(Value | undefined)[]} values An erased one is `undefined`.
+ * @property {number | null} amount What it adds to a counter, or how many bytes or items it removes.
+ */
+
+/**
+ * The CRDTs of each type that share a name, as they are stored.
+ * @typedef {object} PastContent
+ * @property {Value | undefined} register
+ * @property {number} counter
+ * @property {Value[]} set
+ * @property {Value[]} log
+ * @property {Value[]} list
+ * @property {string} text
+ * @property {Record<string, PastContent>} map
+ */
+
+/**
  * A set of named CRDTs, which every node that opens the channel stores and can edit, also offline.
  * @extends {Emitter<{ operation: [ChannelOperation] }>}
  */
@@ -121,6 +147,36 @@ export class Channel extends Emitter {
         return this.#address.child(SharedMap, "map", name);
     }
 
+    /**
+     * Lists who has changed what and when, oldest first. It needs the whole build.
+     * @param {{ stream?: string, after?: string, limit?: number }} [options] `after` is the id of an edit.
+     * @returns {Promise<Revision[]>}
+     */
+    async history(options = {}) {
+        const { stream, after, limit = 1000 } = options;
+        const { host, channel } = this.#address;
+        /** @type {any[]} */
+        const found = await host.call("channel.history", { channel, stream, after, limit });
+        return found.map((edit) => ({
+            ...edit,
+            stream: asText(edit.stream),
+            keys: edit.keys.map(asText),
+            values: edit.values.map(edit.type === "text" ? asText : storedValue),
+        }));
+    }
+
+    /**
+     * Returns what a name held at an earlier time, or `undefined` if that is erased. It needs the whole build.
+     * @param {Date | number} time
+     * @param {string} name
+     * @returns {Promise<PastContent | undefined>}
+     */
+    async at(time, name) {
+        const { host, channel } = this.#address;
+        const found = await host.call("channel.at", { channel, stream: name, time: Math.floor(+time) });
+        return found ? pastContent(found) : undefined;
+    }
+
     /** @protected */
     listenerAdded() {
         const { host, channel } = this.#address;
@@ -172,6 +228,29 @@ export class Presence extends Watchable {
 function isAbout(channel, event) {
     const [name, creator] = Array.isArray(channel) ? channel : [channel, null];
     return asText(event.channel) === name && event.creator === creator;
+}
+
+/** @param {Uint8Array | null} bytes */
+function storedValue(bytes) {
+    return bytes ? decodeValue(bytes) : undefined;
+}
+
+/**
+ * @param {any} found
+ * @returns {PastContent}
+ */
+function pastContent({ register, counter, set, log, list, text, map }) {
+    /** @type {[Uint8Array, unknown][]} */
+    const entries = map;
+    return {
+        register: storedValue(register),
+        counter,
+        set: set.map(decodeValue),
+        log: log.map(decodeValue),
+        list: list.map(decodeValue),
+        text: asText(text),
+        map: Object.fromEntries(entries.map(([key, inner]) => [asText(key), pastContent(inner)])),
+    };
 }
 
 /** @param {string | Uint8Array} name */

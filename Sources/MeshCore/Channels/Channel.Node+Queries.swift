@@ -37,6 +37,8 @@ extension Channel.Node {
     /// The number of appends that are waiting for their signatures or for other members.
     package var unreportedCount: Int { acknowledgementTracker.pendingAppend.count }
 
+    package var hasUnsignedItems: Bool { !unsigned.isEmpty }
+
     /// The last time another member was found to have the same batches and acknowledgements, or `nil` if never.
     public var lastSyncTime: Instant? { compaction.lastSyncTime }
 

@@ -12,6 +12,7 @@ extension Mutant {
             .formerWriterAccepted, .unendorsedBatchKept, .endorsedBatchRefused, .removalNotSealed,
             .unsealedBatchCompacted, .unsealedSnapshotInstalled, .removedReaderServed, .rostersNotCompared,
             .firstMembershipChangeWins, .forgottenPastIgnored, .forksAlwaysRanked, .longValuesSharePieces,
+            .historyShowsHashes,
         ]
     }
 
@@ -21,6 +22,8 @@ extension Mutant {
     /// A batch is applied before its causal dependencies (heckj/CRDT and akka #22188 join deltas whose interval does
     /// not connect).
     public static var causesNotAwaited: Mutant { Mutant(101) }
+    /// The history shows the hash that stands for an erased value as if it were the value.
+    public static var historyShowsHashes: Mutant { Mutant(124) }
     /// A batch is compacted before every member stores it.
     public static var batchForgottenEarly: Mutant { Mutant(102) }
     /// A member counts as a replica of a batch before it has acknowledged the batch.

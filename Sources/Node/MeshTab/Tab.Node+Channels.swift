@@ -19,6 +19,11 @@ extension Tab.Node {
                 throw Tab.Failure("bad-argument", "there is no such text or list")
             }
             return items.append(.done(call.id, try watch.convertPosition(for: call, in: node)))
+        case "channel.history", "channel.at":
+            guard Services.isWhole, let node = channels[name] else {
+                throw Tab.Failure("unsupported", "this build has no history; import the whole one")
+            }
+            return items.append(.done(call.id, try node.past(for: call)))
         case "channel.edit": return try edit(name, call)
         case "channel.assign": return try assignRole(in: name, call)
         case "channel.watch":

@@ -60,6 +60,36 @@ async function converge(tabs, names) {
 }
 
 export const tests = {
+    async "The history lists the edits of a channel, and reads it as of their times"(t) {
+        const tab = await t.tab("chromium", (await t.hub()).link);
+        const found = await tab.run(async () => {
+            const doc = window.room.channel("doc");
+            const edits = [
+                () => doc.text("note").insert(0, "héllo"),
+                () => doc.map("map").set("key", { n: 1 }),
+                () => doc.text("note").delete(0, 2),
+            ];
+            for (const edit of edits) await edit().then(() => new Promise((resolve) => setTimeout(resolve, 5)));
+            const all = await doc.history();
+            return {
+                rows: all.map(({ stream, type, operation, values }) => [stream, type, operation, ...values]),
+                rest: (await doc.history({ stream: "note", after: all[0].id })).map(({ amount }) => amount),
+                texts: await Promise.all(all.map(async ({ time }) => (await doc.at(time, "note")).text)),
+                value: (await doc.at(new Date(), "map")).map.key.register,
+            };
+        });
+        assert.deepEqual(found, {
+            rows: [
+                ["note", "text", "insert", "héllo"],
+                ["map", "register", "write", { n: 1 }],
+                ["note", "text", "remove"],
+            ],
+            rest: [3],
+            texts: ["héllo", "héllo", "llo"],
+            value: { n: 1 },
+        });
+    },
+
     async "Chromium and Firefox converge across a hidden tab, a reload, a killed hub and an offline period"(t) {
         const hub = await t.hub();
         const [hidden, firefox] = await t.linkedTabs(["chromium", "firefox"], hub.link);

@@ -176,6 +176,26 @@ struct ChannelSnapshotTests {
         #expect(cluster.nodes[1].content(of: "s")?.map["k1"]?.register.value == Self.noise(1_000, seed: 199))
     }
 
+    @Test("The history lists an erased value as erased, which hides the past of no other stream")
+    func erasedHistory() throws {
+        var cluster = ChannelCluster(1, seed: 1, settings: Self.settings)
+        for turn in 0..<40 as Range<UInt64> {
+            let value = Self.noise(turn == 0 ? 100_000 : 1_000, seed: turn)
+            cluster.append([Channel.EditRequest("s", .write(value))], at: 0)
+            cluster.append([Channel.EditRequest("count", .add(1))], at: 0)
+            cluster.run(for: .milliseconds(100))
+        }
+        cluster.run(for: .seconds(5))
+        let node = cluster.nodes[0]
+        let writes = try #require(node.history(of: "s"))
+        #expect(writes.count == 40 && writes.prefix(2).map(\.action) == [.write(nil), .write(nil)])
+        #expect(writes.last?.action == .write(Self.noise(1_000, seed: 39)))
+        #expect(node.history(of: "s", after: writes[3].id, limit: 2) == Array(writes[4...5]))
+        let time = Instant.zero + .milliseconds(Int64(writes[1].time.milliseconds))
+        #expect(node.content(of: "s", at: time) == nil && node.content(of: "count", at: time)?.counter.value == 2)
+        #expect(node.rewound(to: time, for: "s") { keys, isRegister in !keys.isEmpty || !isRegister } != nil)
+    }
+
     @Test("An earlier time can be read from a snapshot if all of its values are retained")
     func earlier() {
         var cluster = ChannelCluster(1, seed: 1, settings: Self.settings)

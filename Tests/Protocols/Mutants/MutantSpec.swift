@@ -182,6 +182,7 @@ struct MutantSpec {
         MutantSpec(.sharedAppendOmitted, "", .channels, ["journal-no-loss"]),
         MutantSpec(.longValuesSharePieces, "commit 544575bd", .channel("long-values"), ["journal-no-loss"]),
         MutantSpec(.quietChannelNotCompacted, "", .channels, ["journal-erasure"]),
+        MutantSpec(.historyShowsHashes, "", .channels, ["journal-history"]),
         MutantSpec(
             .concurrentEditsDropped, "", .channels,
             ["journal-convergence", "journal-holding", "journal-authorization", "journal-no-loss"]),

@@ -51,18 +51,10 @@ extension Channel.Replica {
         guard let manifest = KeyValueStore.Manifest(value), let pieces = contents[manifest.keyPrefix]?.map else {
             return nil
         }
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(manifest.valueByteCount)
-        for (key, piece) in zip(pieces.keys, pieces.values) {
-            guard let part = piece.register.value else { continue }
-            if key.count == 2 {
-                bytes += part.slice
-            } else if (try? LZ4.decompress(part, onto: &bytes, limit: manifest.valueByteCount)) == nil {
-                return nil
-            }
-        }
-        // Manifests are untrusted, because any member can write one.
-        return bytes.count == manifest.valueByteCount ? Bytes(bytes) : nil
+        return manifest.value(
+            from: zip(pieces.keys, pieces.values).compactMap { key, piece in
+                piece.register.value.map { (key, $0) }
+            })
     }
 
     /// Splits edits into groups of one batch each: first the pieces of long values, then the edits with manifests.
@@ -139,6 +131,23 @@ extension Channel.Replica {
             }
         }
         return deletions
+    }
+}
+
+extension KeyValueStore.Manifest {
+    /// Joins the pieces of a channel's long value, which are in the order of their keys.
+    func value(from pieces: [(key: Bytes, part: Bytes)]) -> Bytes? {
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(valueByteCount)
+        for (key, part) in pieces {
+            if key.count == 2 {
+                bytes += part.slice
+            } else if (try? LZ4.decompress(part, onto: &bytes, limit: valueByteCount)) == nil {
+                return nil
+            }
+        }
+        // Manifests are untrusted, because any member can write one.
+        return bytes.count == valueByteCount ? Bytes(bytes) : nil
     }
 }
 

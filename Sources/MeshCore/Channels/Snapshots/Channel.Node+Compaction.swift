@@ -98,7 +98,7 @@ extension Channel.Node {
         return batches
     }
 
-    private func isCompacted(_ vertex: Channel.CausalGraph.Vertex) -> Bool {
+    func isCompacted(_ vertex: Channel.CausalGraph.Vertex) -> Bool {
         compaction.snapshot.frontier.contains(vertex)
     }
 
@@ -157,31 +157,5 @@ extension Channel.Node {
     /// The replica in the checkpoint or the legacy snapshot, which always decodes because storage has verified it.
     var baseReplica: Channel.Replica {
         (try? checkpoints.installed?.replica()) ?? (try? compaction.legacySnapshot?.replica()) ?? Channel.Replica()
-    }
-}
-
-extension Channel.Node {
-    /// Returns the CRDTs of a stream as of an earlier time, or `nil` if compaction has elided a value visible then.
-    ///
-    /// A batch counts from its effective timestamp: its author's time, or later if it depends on a later batch. The
-    /// result is also `nil` for a time before the last batch of the checkpoint.
-    ///
-    /// - Complexity: O(all batches).
-    public func content(of stream: Bytes, at time: Instant) -> Channel.Content? {
-        let stamp = Channel.Stamp(wall: time)
-        var past = baseReplica
-        guard !past.graph.vertices.contains(where: { $0.stamp > stamp }) else { return nil }
-        var batches = compactedBatches
-        for vertex in replica.graph.vertices where !isCompacted(vertex) {
-            let name = Channel.SyncItem.name(of: vertex)
-            if case .batch(let batch)? = reconciler.replica.store.item(name)?.kind { batches.append(batch) }
-        }
-        for batch in batches {
-            guard let index = replica.graph.index(of: batch.hash), replica.graph.vertices[index].stamp <= stamp else {
-                continue
-            }
-            _ = past.add(batch)
-        }
-        return past.exposesElidedValue(of: batches) ? nil : past.content(of: stream) ?? Channel.Content()
     }
 }

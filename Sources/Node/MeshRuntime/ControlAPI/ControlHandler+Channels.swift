@@ -16,6 +16,7 @@ extension ControlHandler {
         read("GET /channels/CHANNEL?members") { channel, _ in .list(try await channel.onlineMembers.map(\.json)) },
         read("GET /channels/CHANNEL?sync") { channel, _ in try await channel.syncState.json },
         read("GET /channels/CHANNEL?streams", options: ["after=", "limit="], listStreams),
+        read("GET /channels/CHANNEL?history", options: ["after=", "limit="], listHistory),
         read("GET /channels/CHANNEL?compare=&with=") { channel, request in
             guard let order = try await channel.order(of: request.entryID("compare"), request.entryID("with")) else {
                 throw RequestError(status: 404, "this node does not have both entries in this channel")
@@ -50,8 +51,9 @@ extension ControlHandler {
     ]
 
     private static let streamRoutes: [Route] = [
-        Route("GET /channels/CHANNEL/STREAM", options: ["after=", "limit=", "id="]) { handler, request in
-            let isPartial = ["after", "limit", "id"].contains { request.has($0) }
+        read("GET /channels/CHANNEL/STREAM?history", options: ["after=", "limit="], listHistory),
+        Route("GET /channels/CHANNEL/STREAM", options: ["after=", "limit=", "id=", "time="]) { handler, request in
+            let isPartial = ["after", "limit", "id", "time"].contains { request.has($0) }
             try isPartial ? handler.readCRDT(request) : handler.readWholeLog(request)
         },
         Route("GET /channels/CHANNEL/STREAM?follow", options: ["after="]) { try $0.followCRDT($1) },
@@ -62,7 +64,7 @@ extension ControlHandler {
             try handler.edit(request, [.append(Bytes(request.body))])
         },
         Route("PATCH /channels/CHANNEL/STREAM", options: ["held="], body: .any) { try $0.writeRegisters($1) },
-        Route("GET /channels/CHANNEL/STREAM/PATH...", options: ["after=", "limit=", "at=", "id=", "raw"]) {
+        Route("GET /channels/CHANNEL/STREAM/PATH...", options: ["after=", "limit=", "at=", "id=", "raw", "time="]) {
             try $0.readCRDT($1)
         },
         Route("GET /channels/CHANNEL/STREAM/PATH...?follow", options: ["after="]) { try $0.followCRDT($1) },
@@ -127,6 +129,22 @@ extension ControlHandler {
         return .page(items, next: CRDTReader.cursor(page.last), hasMore: page.hasMore)
     }
 
+    @Sendable private static func listHistory(of channel: SharedChannel, _ request: HTTPRequest) async throws -> JSON {
+        let last: Channel.EntryID? = request.has("after") ? try request.entryID("after") : nil
+        let limit: Int = try request.number("limit", in: 1...CRDTReader.limits.maximum) ?? CRDTReader.limits.standard
+        let stream: Bytes? = request.path.dropFirst(2).first.map { Bytes($0) }
+        let found: [Channel.Revision] = try await channel.history(of: stream, after: last, limit: limit + 1)
+        var byteCount: Int = 0
+        let page: ArraySlice<Channel.Revision> = found.prefix(limit).prefix { revision in
+            defer { byteCount += revision.action.values.reduce(0) { $0 + ($1?.count ?? 0) } }
+            return byteCount < Channel.Node.pageByteLimit
+        }
+        let next: String? = (page.last?.id ?? last)?.description
+        var json: JSON = .page(page.map(\.json), next: next, hasMore: page.count < found.count)
+        json.add("checkpoint", .flag(try await channel.inspect { $0.checkpoint != nil }))
+        return json
+    }
+
     private func reader(_ request: HTTPRequest) throws -> CRDTReader {
         try CRDTReader(sharedStream(request), request.crdtPath(hasOperation: false).path, request)
     }
@@ -135,7 +153,9 @@ extension ControlHandler {
         let reader = try reader(request)
         let id = request.has("id") ? try request.entryID("id") : nil
         let isRaw = request.has("raw")
-        respond(reading: reader.stream.channel) {
+        respond(reading: reader.stream.channel) { [present = reader] in
+            var reader: CRDTReader = present
+            try await reader.rewind()
             if let id {
                 if !isRaw { try await reader.stream.channel.poll() }
                 guard let found = try await reader.stream.entry(id, at: reader.path.keys) else {

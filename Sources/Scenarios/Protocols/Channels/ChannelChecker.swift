@@ -37,6 +37,9 @@ public struct ChannelChecker: Checker {
     public static var confidentiality: Property {
         Property("journal-confidentiality", "a node that is no reader is sent nothing but its own removal")
     }
+    package static var history: Property {
+        Property("journal-history", "a node lists the edits that it has applied, and replays them to an earlier time")
+    }
     public static var convergence: Property {
         Property("journal-convergence", "after a fault-free period all honest nodes have every reported append")
     }
@@ -51,10 +54,11 @@ public struct ChannelChecker: Checker {
 
     /// Each property concerns a feature that a scenario need not use.
     public static var conditionalProperties: [Property] {
-        [equality, holding, stability, authorization, confidentiality]
+        [equality, holding, stability, authorization, confidentiality, history]
     }
     public static var properties: [Property] {
         [equality, causality, holding, noLoss, noResurrection, stability, authenticity, authorization, confidentiality]
+            + [history]
     }
     public static var eventualProperties: [Property] { [convergence, traffic, erasure] }
     public static var convergenceProperties: [Property] { [convergence] }
@@ -90,6 +94,7 @@ public struct ChannelChecker: Checker {
     private var restoreCount: Int = 0
     private var hasCompacted: Bool = false
     private var hasCompared: Bool = false
+    private var hasReadHistory: Bool = false
 
     public init() {}
 
@@ -132,6 +137,7 @@ public struct ChannelChecker: Checker {
         guard !changed.isEmpty else { return }
         checkContents(changed, of: simulation[node].node, context)
         checkEquality(simulation[node].node, context)
+        checkHistory(simulation[node].node, context)
     }
 
     public mutating func willRelease(
@@ -284,6 +290,17 @@ public struct ChannelChecker: Checker {
         report(Self.equality, text, [other.evidence, evidence])
     }
 
+    /// Samples the first states and then one in 32, because each check reads all batches.
+    private mutating func checkHistory(_ node: Channel.Node, _ context: EventContext) {
+        guard node.batchCount < 4 || node.stateHash & 31 == 0, !hasMutations, !node.hasLegacySnapshot,
+            node.checkpoint == nil, !node.hasUnsignedItems, let applied = nodeStates[context.node]?.applied
+        else { return }
+        hasReadHistory = true
+        guard let fault = model.historyFault(of: node, applied: applied) else { return }
+        let evidence: Evidence = context.evidence("has applied \(node.batchCount) batches")
+        report(Self.history, "the history of \(context.node) \(fault)", [evidence])
+    }
+
     /// Returns the running, honest nodes that may read the channel.
     private func convergingNodes(in simulation: borrowing Simulation<SimulatedChannelNode>) -> [NodeID] {
         var running: [NodeID] = []
@@ -359,6 +376,9 @@ public struct ChannelChecker: Checker {
         }
         if property == Self.stability, !hasCompacted {
             return UntestedReason("no batch was compacted before members could time out", "lower \"journal forget\"")
+        }
+        if property == Self.history, !hasReadHistory {
+            return UntestedReason("no history was read before a checkpoint", "let the clients edit more")
         }
         if property == Self.erasure { return erasureChecker.untestedReason(model) }
         if property == Self.authorization || property == Self.confidentiality, !accessChecker.isClosed {

@@ -32,6 +32,31 @@ struct ChannelCRDTTests {
         return try JSON(parsing: answer.body)
     }
 
+    @Test("The history lists each edit, and a read at its time shows the state after it")
+    func history() throws {
+        let long = String(repeating: "long ", count: 20_000)
+        let edits = ["text insert héllo", "map k counter add 3", "text remove --at 0 --count 3", "register write -"]
+        for edit in edits + ["register clear"] {
+            try run("edit s \(edit)", input: edit.hasSuffix("-") ? long : nil)
+            // Times are whole milliseconds.
+            Thread.sleep(forTimeInterval: 0.002)
+        }
+        try run("append other entry")
+        let rows = try run("history s").output.split(separator: "\n").map { $0.split(separator: "\t").map(String.init) }
+        #expect(
+            rows.map { Array($0[3...]) } == [
+                ["text insert", "héllo"], ["map k counter add", "3"], ["text remove", "3"], ["register write", long],
+                ["register clear"],
+            ])
+        #expect(try run("read s text --time \(rows[1][0])").output == "héllo")
+        #expect(try run("read s text --time \(rows[2][0])").output == "llo")
+        #expect(try run("read s register --time \(rows[3][0])").output == long)
+        #expect(try run("read other --time \(rows[3][0])").output == "")
+        for wrong in ["yesterday", "2027-02-31T00:00:00Z"] { try run("read s text --time \(wrong)", status: 2) }
+        let next = try #require(try send("GET", "?history&limit=5")["next"]?.string)
+        #expect(try send("GET", "?history&after=\(next)")["items"]?.array?.map { $0["stream"]?.string } == ["other"])
+    }
+
     @Test("Each type is edited, read and listed, also under a key")
     func types() throws {
         let edits = [

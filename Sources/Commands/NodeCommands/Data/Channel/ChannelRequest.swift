@@ -1,3 +1,4 @@
+import Foundation
 import MeshCore
 import MeshRuntime
 import SimulationCommands
@@ -7,6 +8,8 @@ struct ChannelRequest {
     let arguments: Arguments
     /// The channel and the stream, as far as they are given.
     private(set) var names: [Bytes]
+    /// The value of `--time`, in Unix milliseconds.
+    private(set) var time: String?
 
     init(_ arguments: Arguments) throws {
         self.arguments = arguments
@@ -14,6 +17,20 @@ struct ChannelRequest {
         // A URL with an empty segment would name something else.
         guard !names.contains(where: \.isEmpty) else { throw UsageError("a channel or a stream needs a name") }
         guard !(isJSON && isRaw) else { throw UsageError("--json and --raw exclude each other") }
+        time = try arguments.value("--time").map(Self.milliseconds)
+    }
+
+    private static func milliseconds(_ text: String) throws -> String {
+        if UInt64(text) != nil { return text }
+        let styles: [Date.ISO8601FormatStyle] = [true, false].map { .init(includingFractionalSeconds: $0) }
+        // The parser would take 31 February for a day in March.
+        let day: String = String(text.prefix(10))
+        let isDay: Bool = (try? styles[1].parse(day + "T00:00:00Z"))?.ISO8601Format().hasPrefix(day) == true
+        guard isDay, let date = styles.lazy.compactMap({ try? $0.parse(text) }).first, date.timeIntervalSince1970 >= 0
+        else {
+            throw UsageError("--time: \"\(text)\" is not a time", hint: "write one like 2028-02-29T23:59:58.250Z")
+        }
+        return "\(Int((date.timeIntervalSince1970 * 1_000).rounded()))"
     }
 
     /// Replaces the name of the channel by the qualified one, if it means a closed channel.
@@ -33,7 +50,8 @@ struct ChannelRequest {
 
     /// Whether a node that ignores unknown parameters would give a wrong answer instead of an error.
     var needsCheckedParameters: Bool {
-        ["compare", "create", "add", "remove"].contains(action) || arguments.has("--after")
+        ["compare", "create", "add", "remove", "history"].contains(action) || arguments.has("--after")
+            || arguments.has("--time")
             || arguments.has("--creator")
             || action == "list" && names.count == 1 || action == "status" && names.count == 2
     }
@@ -63,7 +81,7 @@ struct ChannelRequest {
 
     /// Returns the query that passes on those of the named options that are given.
     func query(_ names: String...) -> String {
-        Self.query(names.map { ($0, arguments.value("--" + $0)) })
+        Self.query(names.map { ($0, $0 == "time" ? time : arguments.value("--" + $0)) })
     }
 
     static func query(_ parameters: [(name: String, value: String?)]) -> String {

@@ -6,10 +6,11 @@ import SimulationCommands
 /// The actions that print the contents of a channel.
 extension ChannelSubcommand {
     @Sendable static func read(_ request: ChannelRequest, _ client: inout ControlClient) throws -> ExitStatus {
-        let isPartial = !request.query("after", "limit", "at").isEmpty
+        let isPartial = !request.query("after", "limit", "at", "time").isEmpty
         guard request.names.count == 2 else {
             guard !isPartial else {
-                throw UsageError("--after, --limit and --at need a stream", hint: "\"mesh channel list\" pages streams")
+                throw UsageError(
+                    "--after, --limit, --at and --time need a stream", hint: "\"mesh channel list\" pages streams")
             }
             for name in try JSON(parsing: client.expect("GET", request.channel)).array ?? [] {
                 write(request.isJSON ? Array("\(name)".utf8) : request.isRaw ? bytes(name) : Array(line(name).utf8))
@@ -19,7 +20,7 @@ extension ChannelSubcommand {
         let path = try request.path(request.words)
         let url = try request.url(of: path)
         if path.kind == .register || path.kind == .counter {
-            let json = try JSON(parsing: client.expect("GET", url + request.query("after", "limit", "at")))
+            let json = try fetch(url + request.query("after", "limit", "at", "time"), &client)
             return absence(of: path, json).map(failure) ?? showValue(json, of: path.kind, request)
         }
         var problem: String?
@@ -108,6 +109,29 @@ extension ChannelSubcommand {
         return .success
     }
 
+    @Sendable static func history(_ request: ChannelRequest, _ client: inout ControlClient) throws -> ExitStatus {
+        let url: String = (request.names.count == 2 ? request.stream : request.channel) + "?history"
+        var isCut: Bool = false
+        try forEachPage(of: url, isText: false, request, &client) { page, items in
+            isCut = page["checkpoint"]?.bool == true
+            write(items.map { request.isJSON ? $0.encoded(.terminalSafe) : Array(format(revision: $0).utf8) })
+        }
+        if isCut { Terminal.error("mesh: warning: a checkpoint has replaced earlier edits") }
+        return .success
+    }
+
+    /// The stream no longer has what it contained at the time of `--time`.
+    struct ErasedContent: Error {
+        let reason: String
+    }
+
+    private static func fetch(_ url: String, _ client: inout ControlClient) throws -> JSON {
+        let answer = try client.request("GET", url)
+        guard answer.status != 410 else { throw ErasedContent(reason: ControlClient.reason(answer)) }
+        guard answer.status == 200 else { throw UsageError(ControlClient.reason(answer)) }
+        return try JSON(parsing: answer.body)
+    }
+
     /// Fetches pages up to `--limit`, and passes each with its items to `body`; the item of a text is the page.
     private static func forEachPage(
         of url: String, isText: Bool, _ request: ChannelRequest, _ client: inout ControlClient,
@@ -119,9 +143,10 @@ extension ChannelSubcommand {
         )
         while true {
             let length = min(remaining, isText ? 1 << 20 : 1_000)
-            let query = ChannelRequest.query([("after", after), ("at", index), ("limit", "\(length)")])
-            let page = try JSON(
-                parsing: client.expect("GET", url + (url.contains("?") ? "&" + query.dropFirst() : query)))
+            let query = ChannelRequest.query([
+                ("after", after), ("at", index), ("limit", "\(length)"), ("time", request.time),
+            ])
+            let page: JSON = try fetch(url + (url.contains("?") ? "&" + query.dropFirst() : query), &client)
             var items = page["items"]?.array ?? [page]
             (after, index) = (page["next"]?.string, nil)
             remaining -= isText ? bytes(page["text"]).count : items.count
@@ -194,6 +219,21 @@ extension ChannelSubcommand {
         }
         let types = sizes(item["types"])
         return column("key") + [9] + column("value") + (types == "register 1" ? [] : [9] + types.utf8)
+    }
+
+    /// The time, the author, the stream, the words of `mesh channel edit`, and the values, between tabs.
+    private static func format(revision: JSON) -> String {
+        let milliseconds: Int = revision["time"]?.int ?? 0
+        let second: String = Date(timeIntervalSince1970: Double(milliseconds / 1_000)).ISO8601Format()
+        let path: [String] = (revision["keys"]?.array ?? []).flatMap { ["map", line($0)] }
+        let columns: [String] = [
+            "\(second.dropLast()).\(String(1_000 + milliseconds % 1_000).dropFirst())Z", line(revision["author"]),
+            line(revision["stream"]),
+            (path + [line(revision["type"]), line(revision["operation"])]).joined(separator: " "),
+        ]
+        let values: [String] = (revision["values"]?.array ?? []).map { $0.isNull ? "(erased)" : line($0) }
+        return (columns + values + (revision["amount"]?.isNull == false ? [line(revision["amount"])] : []))
+            .joined(separator: "\t")
     }
 
     private static func format(change: JSON, of kind: CRDTPath.Kind, _ request: ChannelRequest) -> [UInt8] {

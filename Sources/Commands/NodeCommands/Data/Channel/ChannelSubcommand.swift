@@ -15,7 +15,10 @@ enum ChannelSubcommand {
                 options: ["--at", "--count", "--hex"], run: edit),
             Action(
                 word: "read", operands: "[CHANNEL [STREAM [PATH]]]", counts: 0...Int.max,
-                options: ["--after", "--limit", "--at", "--raw", "--hex"], run: read),
+                options: ["--after", "--limit", "--at", "--time", "--raw", "--hex"], run: read),
+            Action(
+                word: "history", operands: "CHANNEL [STREAM]", counts: 1...2, options: ["--after", "--limit"],
+                run: history),
             Action(
                 word: "watch", operands: "CHANNEL STREAM [PATH]", counts: 2...Int.max,
                 options: ["--after", "--raw", "--hex"], run: watch),
@@ -37,7 +40,9 @@ enum ChannelSubcommand {
             Action(word: $0, operands: "CHANNEL", counts: 1...1, run: manage)
         }
 
-    private static let readingActions: [String] = ["read", "watch", "entry", "compare", "list", "status", "members"]
+    private static let readingActions: [String] = [
+        "read", "history", "watch", "entry", "compare", "list", "status", "members",
+    ]
 
     static let definition = Subcommand(
         name: "channel",
@@ -49,8 +54,13 @@ enum ChannelSubcommand {
             Option(name: "--json", value: nil, summary: "print all fields as JSON, including the ids of entries"),
             Option(name: "--at", value: "N", summary: "edit, read: the position in a list, or in a text in bytes"),
             Option(name: "--count", value: "N", summary: "edit: how many elements or bytes to remove (default: 1)"),
-            Option(name: "--limit", value: "N", summary: "read, list: stop after N items, and print a cursor"),
-            Option(name: "--after", value: "CURSOR", summary: "read, list, watch: continue after a cursor or an id"),
+            Option(name: "--limit", value: "N", summary: "read, history, list: stop after N items, and print a cursor"),
+            Option(
+                name: "--after", value: "CURSOR",
+                summary: "read, history, list, watch: continue after a cursor or an id"),
+            Option(
+                name: "--time", value: "TIME",
+                summary: "read: as of a time that history prints, or in Unix milliseconds"),
             Option(name: "--raw", value: nil, summary: "read, watch, entry: write the exact bytes of values"),
             Option(name: "--hex", value: nil, summary: "each KEY, TEXT and VALUE operand is in hexadecimal"),
             Option(
@@ -65,6 +75,7 @@ enum ChannelSubcommand {
               append FOLDER CHANNEL STREAM [TEXT]                  append an entry to the stream's log
               edit FOLDER CHANNEL STREAM PATH OPERATION [VALUE]    edit any CRDT
               read FOLDER [CHANNEL [STREAM [PATH]]]                print the channels, the streams, or a CRDT
+              history FOLDER CHANNEL [STREAM]                      print who has changed what and when
               watch FOLDER CHANNEL STREAM [PATH]                   print a CRDT, then its changes
               entry FOLDER CHANNEL STREAM [PATH] ID                print a log entry with its author and clocks
               compare FOLDER CHANNEL ID ID                         print before, after, concurrent or same
@@ -106,7 +117,7 @@ enum ChannelSubcommand {
         exitStatuses: [
             .success: "the operation succeeded",
             .failure: "too few nodes stored the edit in time, but it is applied; "
-                + "there is no such channel, entry or value; status: a channel has a problem; "
+                + "there is no such channel, entry or value, or it is erased; status: a channel has a problem; "
                 + "leave: no other member has everything; "
                 + "leave, delete: the node is not a member; remove: a key is not a member's",
             .usage: "invalid arguments, the node is not running, its role forbids the request, or the request failed",
@@ -142,9 +153,11 @@ enum ChannelSubcommand {
             }
             if action.word == "watch" { warnIfIncomplete(request, &client) }
             let status = try action.run(request, &client)
-            if ["read", "list", "entry"].contains(action.word) { warnIfIncomplete(request, &client) }
+            if ["read", "history", "list", "entry"].contains(action.word) { warnIfIncomplete(request, &client) }
             return action.word == "status" && status == .success && warnIfIncomplete(request, &client)
                 ? .failure : status
+        } catch let error as ErasedContent {
+            return failure(error.reason)
         } catch let error as CRDTPath.ParseError {
             throw UsageError("\(error)", hint: "\"mesh channel --help\" lists the types and their operations.")
         }

@@ -15,6 +15,9 @@ struct CRDTReader: Sendable {
     private let after: String?
     /// The index at which to start in a list or a text.
     private let index: Int?
+    /// The time as of which to read, and the channel then, once ``rewind()`` has made it.
+    private let time: Instant?
+    private var past: Channel.Node?
 
     /// - Throws: A `RequestError` if the parameters do not fit the type.
     init(_ stream: SharedStream, _ path: CRDTPath, _ request: HTTPRequest) throws {
@@ -22,6 +25,8 @@ struct CRDTReader: Sendable {
         let limits = path.kind == .text ? Self.textLimits : Self.limits
         limit = try request.number("limit", in: 1...limits.maximum) ?? limits.standard
         index = try request.number("at", in: 0...Int(Int32.max))
+        time = try request.number("time", in: 0...Int.max / 1_000_000).map { .zero + .milliseconds(Int64($0)) }
+        guard time == nil || !request.has("id") else { throw RequestError("an entry is the same at any \"time\"") }
         let allowed: [String] =
             switch path.kind {
             case .log: request.has("id") ? ["id", "raw"] : ["after", "limit"]
@@ -36,11 +41,23 @@ struct CRDTReader: Sendable {
         }
     }
 
+    /// Makes the reader see the past, if the request has a time.
+    mutating func rewind() async throws {
+        guard let time else { return }
+        past = try await stream.channel.inspect { $0 }.rewound(to: time, for: stream.name) { [path] keys, isRegister in
+            guard path.kind != .map else { return keys.count > path.keys.count && keys.starts(with: path.keys) }
+            return keys == path.keys && path.kind == (isRegister ? .register : .list)
+        }
+        guard past == nil else { return }
+        throw RequestError(status: 410, "compaction or a checkpoint has erased what the stream contained at that time")
+    }
+
     /// Reads the stored CRDTs at the path between two steps of the channel.
     func inspect<Value: Sendable>(
         _ body: @escaping @Sendable (Channel.Content, Channel.Node) -> Value
     ) async throws(MeshError) -> Value {
-        try await stream.channel.inspect { body($0.storedContent(of: stream.name, at: path.keys), $0) }
+        if let past { return body(past.storedContent(of: stream.name, at: path.keys), past) }
+        return try await stream.channel.inspect { body($0.storedContent(of: stream.name, at: path.keys), $0) }
     }
 
     /// Returns the value of a register or a counter, or a page of any other type.

@@ -49,6 +49,19 @@ extension Channel.Log.Entry {
     }
 }
 
+extension Channel.Revision {
+    var json: JSON {
+        var json: JSON = [
+            "id": .text(id.description), "author": .node(id.author), "time": .number(time.milliseconds),
+            "stream": .bytes(stream), "keys": .list(keys.map { .bytes($0) }), "type": .text("\(action.words.type)"),
+            "operation": .text("\(action.words.operation)"),
+        ]
+        json.add("values", .list(action.values.map { $0.map { .bytes($0) } ?? .null }))
+        json.add("amount", action.amount.map { .digits("\($0)") } ?? .null)
+        return json
+    }
+}
+
 extension SharedChannel {
     /// Converts entries to JSON, with the author's key from each signature.
     func json(of entries: [Channel.Log.Entry], signatures: [Bytes?]) -> [JSON] {

@@ -1,0 +1,170 @@
+/// Reading the past, as far as no checkpoint has replaced it and compaction has not erased its values.
+extension Channel.Node {
+    /// The stored batches with their effective times, in an order that is causal and the same on all nodes.
+    ///
+    /// - Complexity: O(all batches), since the snapshot must be decoded.
+    package var timeline: [(batch: Channel.Batch, time: Channel.Stamp)] {
+        let graph: Channel.CausalGraph = replica.graph
+        let uncompacted: [Channel.Batch] = graph.vertices.indices.compactMap {
+            isCompacted(graph.vertices[$0]) ? nil : storedBatch($0)
+        }
+        let all: [(batch: Channel.Batch, time: Channel.Stamp)] = (compactedBatches + uncompacted).compactMap { batch in
+            graph.index(of: batch.hash).map { (batch, graph.vertices[$0].stamp) }
+        }
+        return all.sorted { $0.batch.orderKey(at: $0.time) < $1.batch.orderKey(at: $1.time) }
+    }
+
+    /// Returns edits since the last checkpoint, oldest first; `nil` if this node does not know the edit `last`.
+    ///
+    /// An edit of a node that was offline takes its place by its time, which may be before `last`.
+    ///
+    /// - Parameter stream: `nil` for all streams.
+    /// - Complexity: O(all batches).
+    public func history(of stream: Bytes? = nil, after last: Channel.EntryID? = nil, limit: Int = .max)
+        -> [Channel.Revision]?
+    {
+        var start: Channel.TotalOrderKey?
+        if let last {
+            guard let index = replica.graph.index(of: last.batch) else { return nil }
+            let stamp: Channel.Stamp = replica.graph.vertices[index].stamp
+            start = Channel.TotalOrderKey(stamp: stamp, author: last.author, number: last.sequence, hash: last.batch)
+        }
+        var (found, pieces): ([Channel.Revision], PastPieces) = ([], PastPieces())
+        for (batch, time) in timeline where found.count < limit {
+            var key: Channel.TotalOrderKey = batch.orderKey(at: time)
+            for operation in batch.operations {
+                defer { key.number += UInt32(operation.change.count) }
+                guard !Self.holdsPieces(operation.stream) else {
+                    pieces.add(operation, isErased: batch.isElided(key.number))
+                    continue
+                }
+                guard found.count < limit, stream ?? operation.stream == operation.stream, !operation.isMarker,
+                    start.map({ $0 < key }) ?? true
+                else { continue }
+                let (keys, change): ([Bytes], Channel.Change<Channel.OperationReference>) = operation.innermost
+                guard let action = batch.action(of: change, number: key.number, pieces) else { continue }
+                found.append(
+                    Channel.Revision(
+                        id: Channel.EntryID(key), time: time, stream: operation.stream, keys: keys, action: action))
+            }
+        }
+        return found
+    }
+
+    /// Returns the CRDTs of a stream as of an earlier time, or `nil` if compaction has erased a value visible then.
+    ///
+    /// An edit counts from the millisecond of its ``Channel/Revision/time``. The result is also `nil` for a time before
+    /// the last edit in the checkpoint.
+    ///
+    /// - Complexity: O(all batches).
+    public func content(of stream: Bytes, at time: Instant) -> Channel.Content? {
+        rewound(to: time, for: stream).map { $0.content(of: stream) ?? Channel.Content() }
+    }
+
+    /// Returns a copy from which one stream can be read as of an earlier time; see ``content(of:at:)``.
+    ///
+    /// - Parameter isRead: Whether the reader sees the register, or else the list, under the keys of some maps.
+    package func rewound(
+        to time: Instant, for stream: Bytes,
+        reading isRead: (_ keys: [Bytes], _ isRegister: Bool) -> Bool = { _, _ in true }
+    ) -> Channel.Node? {
+        let end: Channel.Stamp = Channel.Stamp(milliseconds: Channel.Stamp(wall: time).milliseconds, counter: .max)
+        var past: Channel.Replica = baseReplica
+        guard !past.graph.vertices.contains(where: { $0.stamp > end }) else { return nil }
+        let batches: [Channel.Batch] = timeline.prefix { $0.time <= end }.map { $0.batch }
+        for batch in batches { _ = past.add(batch) }
+        let pieces: [Bytes] = past.contents[stream]?.pieceStreams(under: [], isRead) ?? []
+        let live: Channel.LiveValues = Channel.LiveValues(of: past)
+        for batch in batches where !batch.elided.isEmpty {
+            guard let branch = past.graph.index(of: batch.hash).map({ past.graph.vertices[$0].branch }) else {
+                continue
+            }
+            let isExposed: Bool = batch.elidedNumbers(in: stream, pieces, isRead).contains {
+                !live.isReplaced(Channel.Dot(branch: branch, number: $0))
+            }
+            if isExposed { return nil }
+        }
+        var copy: Channel.Node = self
+        copy.replica = past
+        return copy
+    }
+}
+
+/// The pieces of the long values that a history has come across, including those that were deleted later.
+private struct PastPieces {
+    private var streams: SortedMap<Bytes, SortedMap<Bytes, Bytes>> = SortedMap()
+
+    mutating func add(_ operation: Channel.Operation, isErased: Bool) {
+        guard !isErased, case .at(let key, .write(let part?, _)) = operation.change else { return }
+        streams[operation.stream, default: SortedMap()][key] = part
+    }
+
+    /// Returns the value that a stored one stands for; `nil` if its pieces are erased or in a checkpoint.
+    func whole(_ value: Bytes) -> Bytes? {
+        guard let manifest = KeyValueStore.Manifest(value) else { return value }
+        return streams[manifest.keyPrefix].flatMap { manifest.value(from: zip($0.keys, $0.values).map { ($0, $1) }) }
+    }
+}
+
+extension Channel.Content {
+    /// The streams with the pieces of the long values in the registers that are read.
+    fileprivate func pieceStreams(under path: [Bytes], _ isRead: ([Bytes], Bool) -> Bool) -> [Bytes] {
+        var streams: [Bytes] =
+            isRead(path, true) ? register.values.compactMap { KeyValueStore.Manifest($0)?.keyPrefix } : []
+        for (key, inner) in zip(map.keys, map.values) { streams += inner.pieceStreams(under: path + [key], isRead) }
+        return streams
+    }
+}
+
+extension Channel.Operation {
+    /// Its change of a CRDT other than a map, with the keys of the maps around that.
+    fileprivate var innermost: (keys: [Bytes], change: Channel.Change<Channel.OperationReference>) {
+        var (keys, inner): ([Bytes], Channel.Change<Channel.OperationReference>) = ([], change)
+        while case .at(let name, let next) = inner { (keys, inner) = (keys + [name], next) }
+        return (keys, inner)
+    }
+}
+
+extension Channel.Batch {
+    fileprivate func orderKey(at time: Channel.Stamp) -> Channel.TotalOrderKey {
+        Channel.TotalOrderKey(stamp: time, author: author, number: first, hash: hash)
+    }
+
+    fileprivate func elidedNumbers(in stream: Bytes, _ pieces: [Bytes], _ isRead: ([Bytes], Bool) -> Bool) -> [UInt32] {
+        var (numbers, start): ([UInt32], UInt32) = ([], first)
+        for operation in operations {
+            let end: UInt32 = start + UInt32(operation.change.count)
+            let (keys, change): ([Bytes], Channel.Change<Channel.OperationReference>) = operation.innermost
+            let isRegister: Bool = if case .write = change { true } else { false }
+            if operation.stream == stream ? isRead(keys, isRegister) : pieces.contains(operation.stream) {
+                numbers += (start..<end).filter { isElided($0) }
+            }
+            start = end
+        }
+        return numbers
+    }
+
+    /// Returns `nil` for a change that does nothing.
+    fileprivate func action(of change: Channel.Change<Channel.OperationReference>, number: UInt32, _ pieces: PastPieces)
+        -> Channel.Revision.Action?
+    {
+        #if MUTANTS
+        if Mutant.historyShowsHashes.isEnabled, case .write(let value?, _) = change { return .write(value) }
+        #endif
+        switch change {
+        case .pass, .at: return nil
+        case .write(let value?, _): return .write(isElided(number) ? nil : pieces.whole(value))
+        case .write(nil, _): return .clear
+        case .add(let amount): return .add(amount)
+        case .reset: return .reset
+        case .insert(let value, _): return .insert(value)
+        case .remove(let value, _): return .remove(value)
+        case .append(let value): return .append(pieces.whole(value))
+        case .type(let text, _, _): return .insertText(text)
+        case .erase(let spans): return .removeText(byteCount: spans.reduce(0) { $0 &+ $1.count })
+        case .place(let elements, _, _):
+            return .insertElements(elements.indices.map { isElided(number + UInt32($0)) ? nil : elements[$0] })
+        case .drop(let spans): return .removeElements(count: spans.reduce(0) { $0 &+ $1.count })
+        }
+    }
+}
