@@ -53,6 +53,9 @@ extension Simulation.View {
     @inlinable
     public func status(of id: NodeID) -> HostStatus { hosts[nodeTable.index(of: id)].status }
 
+    /// What the clock of a node shows.
+    package func localTime(of id: NodeID) -> Instant { hosts[nodeTable.index(of: id)].clock.local(at: now) }
+
     /// The durable state of a node.
     @inlinable
     public func stable(of id: NodeID) -> Machine.Stable { hosts[nodeTable.index(of: id)].log.stable }

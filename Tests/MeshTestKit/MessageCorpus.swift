@@ -24,6 +24,11 @@ public struct MessageCorpus {
         {
             add(.plumtree(.compare(step)))
         }
+        // These replace the Plumtree of the run below.
+        let envelope = Broadcast.Envelope(id: name, timeToLive: 9, path: [NodeID(2)], payload: "text", sent: .zero)
+        add(.plumtree(.envelope(envelope, age: .seconds(1), isPushedToAll: false)))
+        add(.plumtree(.hello(wantsAnswer: true)))
+        add(.broadcast(.broadcast(envelope)))
         var simulation = Self.cluster(seed: seed)
         let peers = simulation.nodes
         for node in peers { simulation.start(node, observing: &self) }

@@ -6,6 +6,8 @@ extension Broadcast {
         /// Adds a link; with a fixed topology, only links that the topology allows are added.
         case addLink(NodeID)
         case removeLink(NodeID)
+        /// Finds out whether a peer, which may run another build by now, has ``Settings/repairs``.
+        case greet(NodeID)
 
         public func list<Sink: FieldSink>(into sink: inout Sink) {
             switch self {
@@ -13,6 +15,7 @@ extension Broadcast {
             case .send(let payload, let receiver): sink.tag(1, receiver, payload)
             case .addLink(let peer): sink.tag(2, peer)
             case .removeLink(let peer): sink.tag(3, peer)
+            case .greet(let peer): sink.tag(4, peer)
             }
         }
 
@@ -24,6 +27,7 @@ extension Broadcast {
                 self = .send(try reader.sharedBytes(limit: Frame.byteLimit), to: peer)
             case 2: self = .addLink(try reader.node())
             case 3: self = .removeLink(try reader.node())
+            case 4: self = .greet(try reader.node())
             case let tag: throw .unknownTag(UInt64(tag))
             }
         }
@@ -34,6 +38,7 @@ extension Broadcast {
             case .send(let payload, let receiver): "send \(payload.count) bytes to \(receiver)"
             case .addLink(let peer): "add link to \(peer)"
             case .removeLink(let peer): "remove link to \(peer)"
+            case .greet(let peer): "greet \(peer)"
             }
         }
     }

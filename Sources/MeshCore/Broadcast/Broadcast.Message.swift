@@ -9,6 +9,14 @@ extension Broadcast {
 
         public static var kinds: [StaticString] { ["broadcast", "direct", "receipt"] }
 
+        @inlinable
+        var envelope: Envelope? {
+            switch self {
+            case .broadcast(let envelope), .direct(let envelope, _, _): envelope
+            case .receipt: nil
+            }
+        }
+
         public var description: String {
             switch self {
             case .broadcast(let envelope): "broadcast \(envelope)"

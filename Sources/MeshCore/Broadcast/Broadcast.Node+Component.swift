@@ -8,12 +8,20 @@ extension Broadcast.Node: Component {
         // An overlay, if there is one, reports the links.
         let peers = HyParView.Node.settings(in: configuration) == nil ? configuration.peers : []
         self.init(id: configuration.id, peers: peers, settings: settings, random: random)
+        hasTree = configuration.broadcastTree != nil
     }
 
     mutating func reseed(_ random: Random) { self.random = random }
 
     static func step(on node: inout MeshNode, _ input: consuming Input<Self>, _ now: Instant, _ out: inout Effects) {
         node.broadcast?.step(input, at: now, into: &out)
+    }
+
+    static func handle(
+        _ output: Broadcast.Output, on node: inout MeshNode, _ now: Instant, _ outbox: inout Outbox<Effect<MeshNode>>
+    ) {
+        outbox.output(.broadcast(output))
+        if node.hasTree, case .sent(let id, let payload) = output { node.sendOverTree(id, payload, now, &outbox) }
     }
 
     static var logTopic: MeshNode.LogTopic { .messages }

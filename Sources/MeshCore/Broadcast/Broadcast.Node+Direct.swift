@@ -20,16 +20,16 @@ extension Broadcast.Node {
     private func transmit(
         _ envelope: Broadcast.Envelope, to receiver: NodeID, _ attempt: UInt8, into outbox: inout Effects
     ) {
-        let message = Broadcast.Message.direct(envelope, to: receiver, attempt: attempt)
-        if isLinked(to: receiver) { outbox.send(message, to: receiver) }
+        func send(to link: NodeID) {
+            self.send(envelope, to: link, into: &outbox) { .direct($0, to: receiver, attempt: attempt) }
+        }
+        if isLinked(to: receiver) { send(to: receiver) }
         // Only the first attempt relies on a single link; retries flood.
         if attempt == 0 {
             if isLinked(to: receiver) { return }
-            if let hop = routes[receiver], isLinked(to: hop), !envelope.path.contains(hop) {
-                return outbox.send(message, to: hop)
-            }
+            if let hop = routes[receiver], isLinked(to: hop), !envelope.path.contains(hop) { return send(to: hop) }
         }
-        for link in links where link != receiver && !envelope.path.contains(link) { outbox.send(message, to: link) }
+        for link in links where link != receiver && !envelope.path.contains(link) { send(to: link) }
     }
 
     mutating func handleDirect(

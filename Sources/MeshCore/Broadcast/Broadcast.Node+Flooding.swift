@@ -14,11 +14,15 @@ extension Broadcast.Node {
     ) {
         // Check this first: most received messages are duplicates.
         guard !isKnown(envelope.id) else { return }
-        if let reason = validate(envelope, from: peer) { return outbox.output(.ignored(reason, from: peer)) }
+        if let reason = validate(broadcast: envelope, from: peer) {
+            return outbox.output(.ignored(reason, from: peer))
+        }
         _ = markSeen(envelope.id, at: now, into: &outbox)
+        // Repair brings a restarted node what it has sent or passed on itself.
+        guard !envelope.path.contains(id) else { return }
         learnRoutes(envelope.path, over: peer)
         outbox.output(.delivered(envelope))
-        guard let next = forwarded(envelope, into: &outbox) else { return }
+        guard let next = hasTree ? envelope.relayed(by: id) : forwarded(envelope, into: &outbox) else { return }
         spread(next, at: now, into: &outbox)
     }
 
@@ -53,7 +57,11 @@ extension Broadcast.Node {
     /// Source: Floyd's sampling, in Bentley, "Programming Pearls: A Sample of Brilliance", CACM 1987.
     private mutating func push(_ envelope: Broadcast.Envelope, at now: Instant, into outbox: inout Effects) {
         guard settings.fanout > 0, settings.fanout < links.count else {
-            for link in links where !envelope.path.contains(link) { outbox.send(.broadcast(envelope), to: link) }
+            for link in links where !envelope.path.contains(link) && !treePeers.contains(link) {
+                // A peer that only floods may have restarted since it delivered a message that is older than its link.
+                if delay > .zero, let start = linkTimes[link], now >= start, delay > now - start { continue }
+                send(envelope, to: link, into: &outbox) { .broadcast($0) }
+            }
             return
         }
         let salt = envelope.id.hash ^ UInt64(bitPattern: now.nanoseconds)

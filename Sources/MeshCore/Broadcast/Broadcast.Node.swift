@@ -35,6 +35,15 @@ extension Broadcast {
         var routes = SortedMap<NodeID, NodeID>()
         /// A scratch buffer that lets sampling avoid allocations.
         var chosen: [Int] = []
+        /// Whether its ``MeshNode`` sends broadcasts over Plumtree, to the links among ``treePeers``.
+        var hasTree: Bool = false
+        /// The peers that are known to do so too.
+        var treePeers: SortedSet<NodeID> = SortedSet()
+        var startTime: Instant?
+        /// When each link was made or renewed, if it has a tree.
+        var linkTimes: SortedMap<NodeID, Instant> = SortedMap()
+        /// For how long the broadcast that it is handling has waited for a repair.
+        var delay: Interval = .zero
 
         struct ActiveRumor: Sendable {
             let envelope: Envelope
@@ -81,7 +90,8 @@ extension Broadcast {
             case .timer(.round): handleRound(at: now, into: &outbox)
             case .timer(.receipts): handleReceiptTimer(at: now, into: &outbox)
             case .command(let command): handle(command, at: now, into: &outbox)
-            case .persisted, .restarted: break
+            case .restarted: startTime = now
+            case .persisted: break
             }
         }
 
@@ -90,17 +100,43 @@ extension Broadcast {
             case .broadcast(let payload): broadcast(payload, at: now, into: &outbox)
             case .send(let payload, let receiver): send(payload, to: receiver, at: now, into: &outbox)
             case .addLink(let peer):
+                if hasTree, !isLinked(to: peer) { linkTimes[peer] = now }
                 if ring?.contains(peer) ?? true { insertLink(peer) }
-            case .removeLink(let peer): links.removeInOrder(peer)
+            case .removeLink(let peer):
+                links.removeInOrder(peer)
+                _ = linkTimes.removeValue(forKey: peer)
+            case .greet(let peer):
+                treePeers.remove(peer)
+                if isLinked(to: peer) { linkTimes[peer] = now }
             }
         }
 
         mutating func makeEnvelope(_ payload: Bytes, at now: Instant) -> Envelope {
             if numbers == nil { numbers = SequenceGenerator(random, id, at: now) }
-            let number = numbers?.take() ?? 0
-            return Envelope(
-                id: MessageID(origin: id, number: number),
-                timeToLive: UInt8(truncatingIfNeeded: settings.timeToLive), path: [id], payload: payload)
+            return ownEnvelope(MessageID(origin: id, number: numbers?.take() ?? 0), payload, at: now)
+        }
+
+        func ownEnvelope(_ message: MessageID, _ payload: Bytes, at now: Instant) -> Envelope {
+            Envelope(
+                id: message, timeToLive: UInt8(truncatingIfNeeded: settings.timeToLive), path: [id], payload: payload,
+                sent: hasTree ? now : nil)
+        }
+
+        /// Sends an envelope to a link.
+        ///
+        /// An older build never gets a copy with a time, so a peer that is not known to be newer gets both forms.
+        func send(_ envelope: Envelope, to peer: NodeID, into outbox: inout Effects, as message: (Envelope) -> Message)
+        {
+            guard hasTree, !treePeers.contains(peer) else { return outbox.send(message(envelope), to: peer) }
+            if envelope.sent != nil { outbox.send(message(envelope), to: peer) }
+            outbox.send(message(envelope.undated(hopLimit: settings.timeToLive)), to: peer)
+        }
+
+        /// Validates a broadcast, which a tree may have carried beyond any TTL.
+        func validate(broadcast envelope: Envelope, from peer: NodeID) -> IgnoreReason? {
+            guard hasTree else { return validate(envelope, from: peer) }
+            guard envelope.path.first == envelope.id.origin, envelope.path.last == peer else { return .path }
+            return envelope.payload.count > settings.maxPayloadBytes ? .tooLong : nil
         }
 
         func validate(_ envelope: Envelope, from peer: NodeID) -> IgnoreReason? {

@@ -61,6 +61,13 @@ extension Broadcast {
         /// The maximum payload size in bytes; 24 KiB by default, the same as for ``Gossip`` values.
         public var maxPayloadBytes: Int
 
+        /// Whether messages carry their time, and a ``MeshNode`` sends broadcasts over ``Plumtree``; off by default.
+        ///
+        /// A broadcast then costs one copy for each receiver, and reaches a node that was cut off for up to 30 s. Peers
+        /// without this setting still get a flood. It has no effect beside a Plumtree with settings of its own, nor
+        /// if a lower ``timeToLive``, a ``fanout`` or ``rounds`` shape the flood.
+        public var repairs: Bool = false
+
         public init(
             timeToLive: Int = 10, fanout: Int = 0, rounds: Int = 1, interval: Interval = .milliseconds(200),
             degree: Int = 0, seenRetention: Interval = .seconds(300), seenLimit: Int = 65_536,
@@ -118,6 +125,7 @@ extension Broadcast {
             try fields.field("pending-limit", &pendingLimit)
             try fields.field("route-limit", &routeLimit)
             try fields.field("payload-limit", &maxPayloadBytes, .size)
+            if fields.hasFields(since: 5) { try fields.field("repair", &repairs) }
         }
     }
 

@@ -9,8 +9,8 @@
 /// - Every message carries **its path**. A node drops a message whose path contains it, which stops loops even after
 ///   eviction from the seen-set. The path also gives the receiver a route back.
 ///
-/// Nothing is persisted or repaired: a node misses the messages sent while it was down or partitioned. For large
-/// meshes, and for messages that must reach every node, use ``Plumtree``.
+/// Nothing is persisted, and a flood is not repaired: a node misses the messages sent while it was down or partitioned.
+/// With ``Broadcast/Settings/repairs``, a ``MeshNode`` sends broadcasts over ``Plumtree`` instead.
 ///
 /// Source: PeerPigeon's rules of gossip (defaults of 10 hops and 5 minutes); Demers et al., "Epidemic Algorithms for
 /// Replicated Database Maintenance", PODC 1987 (rumor mongering with a fanout).
@@ -75,12 +75,15 @@ public enum Broadcast {
         /// The nodes that have sent the message, from the origin to the sender of this copy.
         public let path: [NodeID]
         public let payload: Bytes
+        /// The origin's wall-clock time of sending; see ``Settings/repairs``.
+        public let sent: Instant?
 
-        public init(id: MessageID, timeToLive: UInt8, path: [NodeID], payload: Bytes) {
+        public init(id: MessageID, timeToLive: UInt8, path: [NodeID], payload: Bytes, sent: Instant? = nil) {
             self.id = id
             self.timeToLive = timeToLive
             self.path = path
             self.payload = payload
+            self.sent = sent
         }
 
         /// The number of hops that the message has travelled on arrival.
@@ -94,21 +97,53 @@ public enum Broadcast {
             longer.reserveCapacity(path.count + 1)
             longer.append(contentsOf: path)
             longer.append(node)
-            return Envelope(id: id, timeToLive: timeToLive - 1, path: longer, payload: payload)
+            return Envelope(id: id, timeToLive: timeToLive - 1, path: longer, payload: payload, sent: sent)
         }
+
+        /// Returns the envelope that `node` passes on in a tree, whose depth no TTL limits.
+        ///
+        /// A node that has restarted may be on the path already.
+        func relayed(by node: NodeID) -> Envelope {
+            let earlier: ArraySlice<NodeID> = path.prefix { $0 != node }.prefix(Self.wirePathLimit - 1)
+            return Envelope(
+                id: id, timeToLive: max(timeToLive, 2) - 1, path: earlier + [node], payload: payload, sent: sent)
+        }
+
+        /// Returns the envelope as a node that only floods accepts it; a longer path is reduced to its ends.
+        func undated(hopLimit: Int) -> Envelope {
+            let short: [NodeID] = hops > hopLimit ? Array(path.prefix(1) + path.suffix(1)) : path
+            let rest: UInt8 = min(timeToLive, UInt8(clamping: max(hopLimit - hops + 1, 1)))
+            return Envelope(id: id, timeToLive: rest, path: short, payload: payload)
+        }
+
+        /// Whether ``undated(hopLimit:)`` may have reduced its path.
+        var isAbridged: Bool { sent == nil && hops == 2 && timeToLive == 1 }
 
         /// The longest path that is accepted from the wire.
         public static let wirePathLimit = 255
         /// The longest payload that is accepted from the wire.
         public static let wirePayloadLimit = 1 << 20
 
-        public func list<Sink: FieldSink>(into sink: inout Sink) { sink.fields(id, timeToLive, path, payload) }
+        /// In place of the TTL, which is always lower, it announces the TTL and the time.
+        private static var escape: UInt8 { 255 }
+
+        public func list<Sink: FieldSink>(into sink: inout Sink) {
+            guard sent != nil || timeToLive == Self.escape else { return sink.fields(id, timeToLive, path, payload) }
+            sink.fields(id, Self.escape, timeToLive, sent)
+            sink.fields(path, payload)
+        }
 
         public init(from reader: inout WireReader) throws(WireError) {
+            let id: MessageID = try MessageID(from: &reader)
+            var (timeToLive, sent): (UInt8, Instant?) = (try reader.byte(), nil)
+            if timeToLive == Self.escape {
+                timeToLive = try reader.byte()
+                sent = try reader.flag() ? try Instant(from: &reader) : nil
+                guard sent != nil || timeToLive == Self.escape else { throw .invalid("an escape without a time") }
+            }
             self.init(
-                id: try MessageID(from: &reader), timeToLive: try reader.byte(),
-                path: try reader.list(limit: Self.wirePathLimit),
-                payload: try reader.bytes(limit: Self.wirePayloadLimit))
+                id: id, timeToLive: timeToLive, path: try reader.list(limit: Self.wirePathLimit),
+                payload: try reader.bytes(limit: Self.wirePayloadLimit), sent: sent)
         }
 
         /// The id, path and size, such as `n3#17 via n3 n5, 64 bytes, 8 hops left`.

@@ -24,11 +24,12 @@ extension HyParView.Node: Component {
         outbox.output(.hyparview(output))
         switch output {
         case .up(let peer):
-            node.step(Plumtree.Node.self, .command(.addLink(peer)), now, &outbox)
-            node.step(Broadcast.Node.self, .command(.addLink(peer)), now, &outbox)
+            if !node.hasTree { node.step(Plumtree.Node.self, .command(.addLink(peer)), now, &outbox) }
+            node.perform(.addLink(peer), now, &outbox)
+            node.perform(.greet(peer), now, &outbox)
         case .down(let peer, _):
-            node.step(Plumtree.Node.self, .command(.removeLink(peer)), now, &outbox)
-            node.step(Broadcast.Node.self, .command(.removeLink(peer)), now, &outbox)
+            if !node.hasTree { node.step(Plumtree.Node.self, .command(.removeLink(peer)), now, &outbox) }
+            node.perform(.removeLink(peer), now, &outbox)
         }
     }
 

@@ -5,7 +5,7 @@ extension MeshNode {
         let isNear = near.index(of: peer) != nil
         step(Gossip.Node.self, .command(isNear ? .addNearPeer(peer) : .addPeer(peer)), now, &outbox)
         if hyparview == nil {
-            step(Broadcast.Node.self, .command(.addLink(peer)), now, &outbox)
+            perform(.addLink(peer), now, &outbox)
         } else {
             step(HyParView.Node.self, .command(.meet(peer)), now, &outbox)
         }
@@ -16,7 +16,7 @@ extension MeshNode {
     /// itself.
     mutating func handlePeerDown(_ peer: NodeID, _ now: Instant, _ outbox: inout Outbox<Effect<MeshNode>>) {
         step(Gossip.Node.self, .command(.removePeer(peer)), now, &outbox)
-        if hyparview == nil { step(Broadcast.Node.self, .command(.removeLink(peer)), now, &outbox) }
+        if hyparview == nil { perform(.removeLink(peer), now, &outbox) }
         step(Raft.Node.self, .command(.peerDown(peer)), now, &outbox)
     }
 }

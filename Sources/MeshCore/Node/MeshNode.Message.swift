@@ -7,10 +7,16 @@ extension MeshNode.Message {
     /// The kind, numbered consecutively across all protocols.
     public var kind: MessageKind { traits.kind }
 
-    /// The first wire version with this message; all but Plumtree's comparisons are unchanged since commit c5b3f83.
+    /// The first wire version with this message.
     @inlinable
     public var wire: UInt64 {
-        if case .plumtree(.compare) = self { WireVersion.customMessages } else { WireVersion.released }
+        if case .broadcast(let own) = self, own.envelope?.sent != nil { return WireVersion.datedMessages }
+        guard case .plumtree(let own) = self else { return WireVersion.released }
+        switch own {
+        case .payload, .have, .graft, .prune, .summary: return WireVersion.released
+        case .compare: return WireVersion.customMessages
+        case .envelope, .hello: return WireVersion.datedMessages
+        }
     }
 
     /// Whether the message may travel as a datagram, which overtakes large messages and can be lost.

@@ -20,6 +20,8 @@ public struct MeshNode: StateMachine {
 
     /// Whether there is a ``store``; comparing that with `nil` would copy it.
     let keepsStore: Bool
+    /// Whether ``plumtree`` carries the messages of ``broadcast``.
+    package let hasTree: Bool
     let near: Gossip.PeerList
     var writes = PendingWrites()
     var pendingReads = PendingReads()
@@ -33,6 +35,7 @@ public struct MeshNode: StateMachine {
         self.id = configuration.id
         self.near = Gossip.PeerList(configuration.near.sorted(), without: id)
         self.keepsStore = configuration.raft != nil && configuration.keepsStore
+        self.hasTree = configuration.broadcastTree != nil
         self.raft = Self.component(configuration, random)
         self.swim = Self.component(configuration, random)
         self.heartbeat = Self.component(configuration, random)
@@ -80,7 +83,9 @@ public struct MeshNode: StateMachine {
         case .persisted(let ticket):
             dispatch(.persisted(ticket), now, &outbox)
             writes.finish(upTo: ticket)
-        case .restarted: dispatch(.restarted, now, &outbox)
+        case .restarted:
+            dispatch(.restarted, now, &outbox)
+            if hasTree { greetLinks(now, &outbox) }
         }
     }
 
@@ -93,9 +98,13 @@ public struct MeshNode: StateMachine {
         case .swim(let own): step(Swim.Node.self, .receive(own, from: peer), now, &outbox)
         case .heartbeat(let own): step(Heartbeat.Node.self, .receive(own, from: peer), now, &outbox)
         case .gossip(let own): step(Gossip.Node.self, .receive(own, from: peer), now, &outbox)
-        case .broadcast(let own): step(Broadcast.Node.self, .receive(own, from: peer), now, &outbox)
+        case .broadcast(let own):
+            guard !hasTree else { return receiveWithTree(own, from: peer, now, &outbox) }
+            step(Broadcast.Node.self, .receive(own, from: peer), now, &outbox)
         case .hyparview(let own): step(HyParView.Node.self, .receive(own, from: peer), now, &outbox)
-        case .plumtree(let own): step(Plumtree.Node.self, .receive(own, from: peer), now, &outbox)
+        case .plumtree(let own):
+            guard !hasTree else { return receiveWithTree(own, from: peer, now, &outbox) }
+            step(Plumtree.Node.self, .receive(own, from: peer), now, &outbox)
         }
     }
 
@@ -105,6 +114,8 @@ public struct MeshNode: StateMachine {
             return requestReadIndex(PendingReads.Read(id: id, key: nil), now, &outbox)
         }
         if case .read(let key, let id) = command { return read(key, id: id, now, &outbox) }
+        if case .broadcast(let own) = command { return perform(own, now, &outbox) }
+        if hasTree, case .plumtree = command { return }
         dispatch(.command(command), now, &outbox)
     }
 

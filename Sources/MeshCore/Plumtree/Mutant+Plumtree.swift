@@ -4,7 +4,8 @@ extension Mutant {
     static var plumtreeMutants: [Mutant] {
         [
             .treeWithoutLazyRepair, .duplicatesNotPruned, .graftNotSent, .namesForgottenWithPayloads,
-            .silentRequestsAwaited, .lostMessagesAskedFor, .everyMessageChangesTree,
+            .silentRequestsAwaited, .lostMessagesAskedFor, .everyMessageChangesTree, .farLinksNeverTold,
+            .repairRenewsTime,
         ]
     }
 
@@ -24,5 +25,9 @@ extension Mutant {
     ///
     /// Source: riak_core #378.
     public static var everyMessageChangesTree: Mutant { Mutant(127) }
+    /// Only the near links learn of a message, so it does not cross a far link that joins two parts of a mesh.
+    public static var farLinksNeverTold: Mutant { Mutant(122) }
+    /// A repaired broadcast has the time of its repair.
+    public static var repairRenewsTime: Mutant { Mutant(123) }
 }
 #endif

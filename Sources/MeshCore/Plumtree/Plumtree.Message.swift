@@ -13,8 +13,16 @@ extension Plumtree {
         case summary([Run], wantsAnswer: Bool)
         /// Reconciles message ids that do not fit in a summary.
         indirect case compare(ReconciliationMessage)
+        /// GOSSIP for a ``Broadcast``, with the time that it has waited at nodes.
+        ///
+        /// If its origin has sent it to all nodes itself, `isPushedToAll` saves the receivers from doing so.
+        indirect case envelope(Broadcast.Envelope, age: Interval, isPushedToAll: Bool)
+        /// Says that the sender has ``Broadcast/Settings/repairs``; `wantsAnswer` asks whether the receiver has too.
+        case hello(wantsAnswer: Bool)
 
-        public static var kinds: [StaticString] { ["payload", "have", "graft", "prune", "summary", "compare"] }
+        public static var kinds: [StaticString] {
+            ["payload", "have", "graft", "prune", "summary", "compare", "envelope", "hello"]
+        }
 
         public var description: String {
             switch self {
@@ -28,6 +36,8 @@ extension Plumtree {
                 (runs.count == 1 ? "summary \(runs[0])" : "summary of \(runs.count) runs")
                     + (wantsAnswer ? ", and you?" : "")
             case .compare(let step): "compare \(step)"
+            case .envelope(let envelope, let age, _): "envelope \(envelope)\(age == .zero ? "" : ", \(age) old")"
+            case .hello(let wantsAnswer): wantsAnswer ? "hello, and you?" : "hello"
             }
         }
 
@@ -42,6 +52,8 @@ extension Plumtree {
             case .prune: sink.tag(3)
             case .summary(let runs, let wantsAnswer): sink.tag(4, wantsAnswer, runs)
             case .compare(let step): sink.tag(5, step)
+            case .envelope(let envelope, let age, let isPushedToAll): sink.tag(6, envelope, age, isPushedToAll)
+            case .hello(let wantsAnswer): sink.tag(7, wantsAnswer)
             }
         }
 
@@ -58,6 +70,11 @@ extension Plumtree {
                 let wantsAnswer = try reader.flag()
                 self = .summary(try reader.list(each: 3, limit: Self.wireListLimit), wantsAnswer: wantsAnswer)
             case 5: self = .compare(try ReconciliationMessage(from: &reader))
+            case 6:
+                self = .envelope(
+                    try Broadcast.Envelope(from: &reader), age: try Interval(from: &reader),
+                    isPushedToAll: try reader.flag())
+            case 7: self = .hello(wantsAnswer: try reader.flag())
             case let tag: throw .unknownTag(UInt64(tag))
             }
         }

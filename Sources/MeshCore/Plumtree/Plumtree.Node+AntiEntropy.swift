@@ -15,6 +15,7 @@ extension Plumtree.Node {
         #if MUTANTS
         if Mutant.treeWithoutLazyRepair.isEnabled { return }
         #endif
+        if exchange(&hasNews, with: false) { offerToFarLinks(runs, into: &outbox) }
         syncLinkIndex = (syncLinkIndex + 1) % links.count
         offer(runs, to: links[syncLinkIndex].peer, wantsAnswer: true, into: &outbox)
     }

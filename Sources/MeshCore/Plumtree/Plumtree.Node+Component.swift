@@ -2,10 +2,13 @@ extension Plumtree.Node: Component {
     static var number: UInt8 { 7 }
     static var name: StaticString { "plumtree" }
 
-    static func settings(in configuration: MeshNode.Configuration) -> Plumtree.Settings? { configuration.plumtree }
+    static func settings(in configuration: MeshNode.Configuration) -> Plumtree.Settings? {
+        configuration.plumtree ?? configuration.broadcastTree
+    }
 
     init(_ settings: Plumtree.Settings, in configuration: MeshNode.Configuration, random: Random) {
         self.init(id: configuration.id, settings: settings, random: random)
+        carriesEnvelopes = configuration.plumtree == nil
     }
 
     mutating func reseed(_ random: Random) { self.random = random }

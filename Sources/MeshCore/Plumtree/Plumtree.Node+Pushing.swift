@@ -6,11 +6,12 @@ extension Plumtree.Node {
         let message = Broadcast.MessageID(origin: id, number: numbers?.take() ?? 0)
         store(message, MessageState(payload: payload), at: now, into: &outbox)
         outbox.output(.sent(message, payload: payload))
-        push(message, hops: 1, age: 0, payload, notTo: nil, at: now, into: &outbox)
+        push(message, .payload(message, hops: 1, age: 0, payload), hops: 0, notTo: nil, at: now, into: &outbox)
     }
 
+    /// - Parameter isPushedToAll: Whether the message is only announced, because all nodes get it from its origin.
     mutating func handlePayload(
-        _ message: Broadcast.MessageID, _ hops: Int, _ age: UInt32, _ payload: Bytes, from peer: NodeID,
+        _ message: Broadcast.MessageID, _ copy: MessageState, isPushedToAll: Bool = false, from peer: NodeID,
         at now: Instant, into outbox: inout Effects
     ) {
         noteActivity(of: peer)
@@ -29,37 +30,40 @@ extension Plumtree.Node {
         }
         // An old message says nothing about the current tree, so leave the link unchanged.
         if index == nil, watermarks.covers(message) { return }
-        guard payload.count <= settings.maxPayloadBytes, hops >= 1, hops < Plumtree.Announcement.hopLimit else {
-            return
-        }
-        let attempts = index.map { recent[$0].value.attempts } ?? 0
+        guard let payload = copy.payload, payload.count <= settings.maxPayloadBytes,
+            (1..<Plumtree.Announcement.hopLimit).contains(copy.hops)
+        else { return }
+        var state: MessageState = copy
+        state.attempts = index.map { recent[$0].value.attempts } ?? 0
         if let index {
-            if attempts > 0 { noteAnswer(attempts, requestedAt: recent[index].value.requestedAt) }
-            recent[index].value = MessageState(payload: payload, hops: hops, age: age, parent: peer, attempts: attempts)
+            if state.attempts > 0 { noteAnswer(state.attempts, requestedAt: recent[index].value.requestedAt) }
+            recent[index].value = state
         } else {
-            store(message, MessageState(payload: payload, hops: hops, age: age, parent: peer), at: now, into: &outbox)
+            store(message, state, at: now, into: &outbox)
         }
-        outbox.output(.delivered(message, payload: payload, hops: hops))
-        if attempts == 0 { adoptParent(peer, of: message, into: &outbox) }
-        push(message, hops: hops + 1, age: age, payload, notTo: peer, at: now, into: &outbox)
+        if !carriesEnvelopes { outbox.output(.delivered(message, payload: payload, hops: state.hops)) }
+        if state.attempts == 0, !isPushedToAll { adoptParent(peer, of: message, into: &outbox) }
+        let next: Plumtree.Message? = isPushedToAll ? nil : state.copy(of: message, age: state.age, waited: .zero)
+        push(message, next, hops: state.hops, notTo: peer, at: now, into: &outbox)
     }
 
-    /// Pushes a message over eager links and queues its announcement for lazy links.
-    private mutating func push(
-        _ message: Broadcast.MessageID, hops: Int, age: UInt32, _ payload: Bytes, notTo peer: NodeID?,
-        at now: Instant, into outbox: inout Effects
+    /// Pushes a copy of a message over eager links, and queues its announcement for the links that get none.
+    ///
+    /// - Parameter hops: Those that the message has made to reach this node.
+    mutating func push(
+        _ message: Broadcast.MessageID, _ copy: Plumtree.Message?, hops: Int, notTo peer: NodeID?, at now: Instant,
+        into outbox: inout Effects
     ) {
         var hasLazy = false
         for index in links.indices where links[index].peer != peer {
-            guard links[index].isEager else {
-                links[index].needsAnnouncements = true
-                hasLazy = true
-                continue
+            if let copy, links[index].isEager {
+                outbox.send(copy, to: links[index].peer)
+            } else if links[index].isNear == true {
+                (links[index].needsAnnouncements, hasLazy) = (true, true)
             }
-            outbox.send(.payload(message, hops: hops, age: UInt8(clamping: age), payload), to: links[index].peer)
         }
         guard hasLazy else { return }
-        announcements.append(Plumtree.Announcement(id: message, hops: hops - 1))
+        announcements.append(Plumtree.Announcement(id: message, hops: hops))
         if announcements.count >= Plumtree.Message.wireListLimit { return handleLazy(into: &outbox) }
         guard !timers.lazy else { return }
         timers.lazy = true
@@ -73,7 +77,8 @@ extension Plumtree.Node {
         #if MUTANTS
         if Mutant.treeWithoutLazyRepair.isEnabled { return announcements = [] }
         #endif
-        for index in links.indices where !links[index].isEager || links[index].needsAnnouncements {
+        for index in links.indices
+        where !links[index].isEager && links[index].isNear == true || links[index].needsAnnouncements {
             links[index].needsAnnouncements = false
             outbox.send(.have(announcements), to: links[index].peer)
         }
@@ -106,7 +111,8 @@ extension Plumtree.Node {
     }
 
     private mutating func dropPayload() {
-        recent[recent.indices.lowerBound + droppedPayloadCount].value.payload = nil
+        let index: Int = recent.indices.lowerBound + droppedPayloadCount
+        (recent[index].value.payload, recent[index].value.route) = (nil, nil)
         droppedPayloadCount += 1
     }
 

@@ -217,14 +217,13 @@ extension Plumtree.Node {
         adaptiveRetryPeriods = wait < 32 ? wait * 2 : wait
     }
 
-    mutating func handleGraft(_ message: Broadcast.MessageID?, from peer: NodeID, into outbox: inout Effects) {
+    mutating func handleGraft(
+        _ message: Broadcast.MessageID?, from peer: NodeID, at now: Instant, into outbox: inout Effects
+    ) {
         setEager(true, peer)
-        guard let message, let index = recent.index(of: message), let payload = recent[index].value.payload else {
-            return
-        }
-        let age = age(at: index)
-        guard age <= Plumtree.Settings.sweeps else { return }
-        outbox.send(
-            .payload(message, hops: recent[index].value.hops + 1, age: UInt8(clamping: age), payload), to: peer)
+        guard let message, let index = recent.index(of: message), age(at: index) <= Plumtree.Settings.sweeps,
+            let copy = recent[index].value.copy(of: message, age: age(at: index), waited: waitingTime(at: index, now))
+        else { return }
+        outbox.send(copy, to: peer)
     }
 }

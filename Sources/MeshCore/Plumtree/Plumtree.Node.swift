@@ -41,6 +41,12 @@ extension Plumtree {
         var reconcilers: [Reconciliation.Reconciler<Plumtree.Message>] = []
         var references: ReferenceSelector = ReferenceSelector()
         var timers = Timers()
+        /// Whether it carries the envelopes of ``Broadcast``, over links that may lead to all nodes.
+        var carriesEnvelopes: Bool = false
+        /// Whether the links have changed since it chose the near ones.
+        var hasNewLinks: Bool = false
+        /// Whether a message has arrived since the far links last got a summary.
+        var hasNews: Bool = false
 
         /// A link to a neighbour.
         public struct Link: Hashable, Sendable {
@@ -57,6 +63,8 @@ extension Plumtree {
             var needsAnnouncements: Bool = false
             /// Whether a request has just been sent over the link although it is to stay lazy.
             var needsPrune: Bool = false
+            /// Whether it gets announcements; `nil` until that is chosen.
+            var isNear: Bool? = true
         }
 
         struct Timers: Sendable {
@@ -69,6 +77,7 @@ extension Plumtree {
         struct MessageState: Sendable {
             /// `nil` if the payload is missing or was dropped.
             var payload: Bytes?
+            var route: Route?
             var isMissing = false
             /// Whether the missing message was selected as a reference when it was announced.
             var isReference: Bool = false
@@ -102,10 +111,15 @@ extension Plumtree {
         public mutating func step(_ input: consuming Input<Node>, at now: Instant, into outbox: inout Effects) {
             switch input {
             case .receive(.payload(let message, let hops, let age, let payload), let peer):
-                handlePayload(message, hops, UInt32(age), payload, from: peer, at: now, into: &outbox)
+                guard !carriesEnvelopes else { return }
+                let copy: MessageState = MessageState(payload: payload, hops: hops, age: UInt32(age), parent: peer)
+                handlePayload(message, copy, from: peer, at: now, into: &outbox)
+            case .receive(.envelope(let envelope, let age, let isPushedToAll), let peer):
+                handleEnvelope(envelope, age: age, isPushedToAll: isPushedToAll, from: peer, at: now, into: &outbox)
+            case .receive(.hello, _): break
             case .receive(.have(let announcements), let peer):
                 handleHave(announcements, from: peer, at: now, into: &outbox)
-            case .receive(.graft(let message), let peer): handleGraft(message, from: peer, into: &outbox)
+            case .receive(.graft(let message), let peer): handleGraft(message, from: peer, at: now, into: &outbox)
             case .receive(.prune, let peer): setEager(false, peer)
             case .receive(.summary(let runs, let wantsAnswer), let peer):
                 handleSummary(runs, wantsAnswer, from: peer, at: now, into: &outbox)
@@ -116,14 +130,17 @@ extension Plumtree {
             case .timer(.sweep): handleSweep(at: now, into: &outbox)
             case .command(.broadcast(let payload)): broadcast(payload, at: now, into: &outbox)
             case .command(.addLink(let peer)): addLink(peer, into: &outbox)
-            case .command(.removeLink(let peer)): links.removeAll { $0.peer == peer }
+            case .command(.removeLink(let peer)):
+                hasNewLinks = hasNewLinks || carriesEnvelopes && isLinked(to: peer)
+                links.removeAll { $0.peer == peer }
             case .persisted, .restarted: break
             }
         }
 
         private mutating func addLink(_ peer: NodeID, into outbox: inout Effects) {
             guard !isLinked(to: peer) else { return }
-            links.append(Link(peer: peer, isEager: true))
+            links.append(Link(peer: peer, isEager: !carriesEnvelopes, isNear: carriesEnvelopes ? nil : true))
+            hasNewLinks = carriesEnvelopes
             // This lets a node that joined late or was partitioned learn of missed messages.
             offer(summary(), to: peer, wantsAnswer: false, into: &outbox)
         }

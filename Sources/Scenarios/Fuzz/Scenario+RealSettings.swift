@@ -18,10 +18,11 @@ extension ScenarioGenerator {
 extension Scenario {
     /// Gives broadcasts and disks the settings of a real node; no deadline of a generated scenario depends on them.
     mutating func useRealSettings(_ generator: ScenarioGenerator) {
-        if cluster.configuration.broadcast != nil,
-            let index = SettingDescriptor.all.firstIndex(where: { $0.name == "broadcast route-limit" })
-        {
-            cluster.settings[index] = .fixed(0)
+        for (name, value) in [("broadcast route-limit", 0), ("broadcast repair", 1)] as [(Bytes, Int64)]
+        where cluster.configuration.broadcast != nil {
+            if let index = SettingDescriptor.all.firstIndex(where: { $0.name == name }) {
+                cluster.settings[index] = .fixed(value)
+            }
         }
         // Each restart reads a whole segment, which doubles the cost of a run; with damaged disks it is 30 times as
         // high.

@@ -19,6 +19,24 @@ struct MeshNodeTests {
         return effects
     }
 
+    @Test("A node that only floods gets no repaired broadcast from before its link", arguments: [0, 1, 3])
+    func lateFlood(age: Int64) {
+        var repairing = node {
+            $0.broadcast = Broadcast.Settings()
+            $0.broadcast?.repairs = true
+        }
+        var outbox = MeshNode.Effects()
+        repairing.step(.restarted, at: .zero, into: &outbox)
+        repairing.step(.command(.broadcast(.greet(peers[2]))), at: .zero + .seconds(998), into: &outbox)
+        let envelope = Broadcast.Envelope(
+            id: Broadcast.MessageID(origin: peers[1], number: 1), timeToLive: 10, path: [peers[1]], payload: "text",
+            sent: .zero)
+        let copy = Plumtree.Message.envelope(envelope, age: .seconds(age), isPushedToAll: false)
+        let effects = step(&repairing, .receive(.plumtree(copy), from: peers[1]))
+        #expect(effects.contains { if case .output(.broadcast(.delivered)) = $0 { true } else { false } })
+        #expect(effects.contains { if case .send(.broadcast, to: peers[2]) = $0 { true } else { false } } == (age < 2))
+    }
+
     @Test("Each protocol can be disabled, and a disabled protocol does nothing")
     func disabled() {
         var empty = node { _ in }

@@ -20,12 +20,14 @@ struct WireFormat: Sendable, CustomTestStringConvertible {
             for _ in 0..<1_000 {
                 var reader = WireReader((0..<96).map { _ in Self.byte(&rng) })
                 guard let value = try? Value(from: &reader) else { continue }
-                // This message belongs to a later wire version, which nodes of the first release never receive.
-                if case .compare? = value as? Plumtree.Message { continue }
+                // Nodes of the first release never receive the messages of a later wire version.
+                let message = (value as? Plumtree.Message).map(MeshNode.Message.plumtree) ?? value as? MeshNode.Message
+                if let message, message.wire > WireVersion.released { continue }
                 // The first release does not have this timer.
                 if case .challenge? = value as? Swim.Timer { continue }
                 if case .swim(.challenge)? = value as? MeshNode.Timer { continue }
-                // Nor this command, which only recordings store.
+                // Nor these commands, which only recordings store.
+                if case .greet? = value as? Broadcast.Command { continue }
                 if case .reconcile? = value as? Gossip.Command { continue }
                 if case .gossip(.reconcile)? = value as? MeshNode.Command { continue }
                 var writer = WireWriter()

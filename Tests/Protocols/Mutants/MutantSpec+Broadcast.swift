@@ -16,6 +16,8 @@ extension MutantSpec {
         MutantSpec(.silentRequestsAwaited, "", "silentTellers", ["broadcast-reaches-all"]),
         MutantSpec(.duplicatesNotPruned, "", "calmTrees", ["plumtree-tree"]),
         MutantSpec(.everyMessageChangesTree, "riak_core #378", "manySenders", ["broadcast-stability"]),
+        MutantSpec(.farLinksNeverTold, "", "bridges", ["broadcast-reaches-all"]),
+        MutantSpec(.repairRenewsTime, "", "bridges", ["broadcast-sent"]),
     ]
 }
 #endif

@@ -85,6 +85,7 @@ struct OverlayScenarioTests {
         (experiment.fanout, experiment.trials) = (4, 3)
         let outcome = try #require(SimulatedOverlayNode.measureConvergence(experiment) { true })
         #expect(outcome.missed == 0 && outcome.times[0].samples.count == 3)
-        #expect((29 * 3...30 * 4 * 3).contains(outcome.load.messages))
+        // In each direction a link carries a copy or an announcement, and may answer a copy by leaving the tree.
+        #expect((29 * 3...30 * 4 * 2 * 3).contains(outcome.load.messages))
     }
 }

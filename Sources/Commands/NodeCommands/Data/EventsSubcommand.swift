@@ -1,3 +1,4 @@
+import MeshCore
 import MeshRuntime
 import SimulationCommands
 
@@ -29,6 +30,9 @@ enum EventsSubcommand {
             guard chosen.count < 2 else { throw UsageError("give --messages or --errors, or neither for all events") }
             var client = try await folder.connect()
             try client.streamLines("/\(chosen.first ?? "events")?follow") { line in
+                if chosen == ["messages"], let count = (try? JSON(parsing: Array(line)))?["missed"]?.int {
+                    Terminal.error("mesh: warning: messages arrived faster than they were read; missed: \(count)")
+                }
                 Terminal.print(String(decoding: line, as: UTF8.self))
                 return true
             }

@@ -7,18 +7,18 @@ import MeshRoom
 /// Each iteration takes all waiting inputs at once, so that they share one write and one sync (group commit).
 struct NodeLoop<TransportType: Transport & ~Copyable, Log: CompactableStore & ~Copyable>: ~Copyable
 where Log.Stable == MeshNode.Stable {
-    private var driver: NodeDriver<MeshNode, Log>
-    private var transport: TransportType
+    var driver: NodeDriver<MeshNode, Log>
+    var transport: TransportType
     private let mailbox: RequestQueue
-    private var handler: RequestHandler
+    var handler: RequestHandler
     private let logging: Mesh.Logging?
     private var restart: NodeRestart
-    private let channels: ChannelHost
+    let channels: ChannelHost
     private let services: ServiceHost
     private let copies: CopyKeeper
     private let overlay: OverlayHost?
-    private var peers: PeerTable = PeerTable()
-    private var room: GuestTable
+    var peers: PeerTable = PeerTable()
+    var room: GuestTable
     private var space: SpaceMonitor
     private var isolation: Isolation = Isolation()
     /// Whether the links or the members have changed since the links of broadcasts were last updated.
@@ -29,7 +29,7 @@ where Log.Stable == MeshNode.Stable {
     private var wasAmnesiac: Bool = false
     /// The reason why this node must stop: its peers have excluded it, or use a newer format; otherwise `nil`.
     private var fatalFailure: MeshError?
-    private var counters = LoopCounters()
+    var counters = LoopCounters()
     private let metrics = NodeMetrics()
     private let startTime = SystemClock.now.elapsed
     private var arrived: [TransportEvent] = []
@@ -116,6 +116,7 @@ where Log.Stable == MeshNode.Stable {
         for peer in transport.takeRelinked() where peers.reachable.contains(peer) {
             channels.greet(peer)
             handler.bft?.greet(peer)
+            greetBroadcasts(of: peer, at: now)
         }
         var envelopes = transport.takeOwnMessages()
         envelopes.removeAll { peers.suspension.contains($0.from) }
@@ -222,6 +223,7 @@ where Log.Stable == MeshNode.Stable {
     private mutating func didRestart(at now: ClockReading) {
         handler.tracker.noteRestart(at: now.elapsed)
         for peer in peers.reachable { monitorHeartbeats(of: peer, at: now) }
+        for peer in peers.linked { greetBroadcasts(of: peer, at: now) }
         for guest in room.guests.values { startMessages(with: guest, at: now) }
         hasNewTopology = true
     }
@@ -233,12 +235,14 @@ where Log.Stable == MeshNode.Stable {
         handler.tracker.pausedAt.map { ClockReading(wall: now.wall, elapsed: $0) } ?? now
     }
 
-    private mutating func step(_ command: MeshNode.Command, at now: ClockReading) {
+    mutating func step(_ command: MeshNode.Command, at now: ClockReading) {
         driver.take(.command(command), at: machineTime(now))
     }
 
     private mutating func send(_ message: MeshNode.Message, to peer: NodeID) {
         guard !peers.suspension.contains(peer) else { return }
+        // A link that is made on demand begins with a hello of its own.
+        if case .plumtree(.hello) = message, hasLinksOnDemand, !peers.linked.contains(peer) { return }
         if room.contains(peer) { room.send(message, to: peer) } else { transport.send(message, to: peer) }
     }
 
@@ -310,7 +314,7 @@ where Log.Stable == MeshNode.Stable {
         handler.tracker.members.noteMessage(from: peer, at: now.elapsed)
         if case .gossip(let message) = message { handler.note(message, from: peer, driver.machine, at: now) }
         if case .raft(let raft) = message, restart.amnesiaGuard?.state.admits(raft, from: peer) == false { return }
-        if case .broadcast = message, hasNewTopology || hasSwimInput { updateTopology(at: now) }
+        if hasNewTopology || hasSwimInput, message.mayCarryBroadcast { updateTopology(at: now) }
         if case .swim = message { hasSwimInput = true }
         driver.take(.receive(message, from: peer), at: now)
     }
@@ -451,6 +455,7 @@ extension NodeLoop where TransportType: ~Copyable, Log: ~Copyable {
         hasNewTopology = true
         if !updateReachable(at: now).contains(peer) { channels.greet(peer) }
         handler.bft?.greet(peer)
+        greetBroadcasts(of: peer, at: now)
         handler.notifier.problems.clear(.revokedByMember, subject: "\(peer)")
         // On-demand links come and go too often to reconcile over each.
         let catchesUp = !hasLinksOnDemand || peers.linked.count == 1
@@ -459,6 +464,10 @@ extension NodeLoop where TransportType: ~Copyable, Log: ~Copyable {
         log("linked with \(peer)" + (reason.map { ": \($0)" } ?? ""), at: now)
         handler.notifier.events.publish(.connected(peer))
         handler.notifier.publish(Mesh.Notice(.connected, peer: peer, text: reason))
+    }
+
+    private mutating func greetBroadcasts(of peer: NodeID, at now: ClockReading) {
+        if driver.machine.hasTree { step(.broadcast(.greet(peer)), at: now) }
     }
 
     /// Tells the channels and the services which peers they can reach, and returns the new ones.
@@ -535,58 +544,5 @@ extension NodeLoop where TransportType: ~Copyable, Log: ~Copyable {
         for peer in peers.open where !peers.suspension.contains(peer) && !peers.linked.contains(peer) {
             didConnect(peer, at: now)
         }
-    }
-}
-
-// MARK: - Guests
-
-extension NodeLoop where TransportType: ~Copyable, Log: ~Copyable {
-    /// Takes what the room has received, and adds the guests' envelopes to those of the members.
-    private mutating func serveGuests(_ envelopes: inout [(content: [UInt8], from: NodeID)], at now: ClockReading) {
-        func isHeard(_ peer: NodeID) -> Bool { room.contains(peer) && !peers.suspension.isTotal }
-        for event in room.host?.takeEvents() ?? [] {
-            switch event {
-            case .joined(let guest): addGuest(guest, at: now)
-            case .left(let peer, let reason): removeGuest(peer, reason, at: now)
-            case .message(let message, from: let peer) where isHeard(peer):
-                counters.received += 1
-                driver.take(.receive(message, from: peer), at: now)
-            case .envelope(let content, from: let peer) where isHeard(peer): envelopes.append((content, peer))
-            case .service(let content, to: driver.machine.id, from: let peer) where isHeard(peer):
-                envelopes.append(([ServiceHost.frameMarker] + content, peer))
-            case .service(let content, to: let member, from: let peer)
-            where isHeard(peer) && room.members.contains(member):
-                transport.send(own: GuestTable.forwarding(content, of: peer, to: member).content, to: member)
-            case .message, .envelope, .service: break
-            }
-        }
-        guard room.needsAnnouncement(leader: driver.machine.raft?.leader, at: now.elapsed) else { return }
-        let trusted = transport.overview.connections
-        let members = driver.machine.clusterMembers(among: Array(trusted.keys))
-        room.announce(members: members.compactMap { trusted[$0]?.contact.key })
-    }
-
-    private mutating func addGuest(_ guest: Guest, at now: ClockReading) {
-        let id = guest.key.id
-        guard transport.overview.connections[id] == nil, !handler.revoked.contains(id) else { return }
-        room.add(guest)
-        channels.update(guests: room.guests.values.map(\.key))
-        startMessages(with: guest, at: now)
-        handler.notifier.publish(Mesh.Notice(.guestJoined, peer: id, text: guest.roleName))
-    }
-
-    private mutating func startMessages(with guest: Guest, at now: ClockReading) {
-        guard guest.hasMessages else { return }
-        step(.gossip(.addPeer(guest.key.id)), at: now)
-        step(.gossip(.reconcile(with: guest.key.id, hashOnly: false)), at: now)
-        step(.broadcast(.addLink(guest.key.id)), at: now)
-    }
-
-    private mutating func removeGuest(_ peer: NodeID, _ reason: String, at now: ClockReading) {
-        guard room.remove(peer) else { return }
-        channels.update(guests: room.guests.values.map(\.key))
-        step(.gossip(.removePeer(peer)), at: now)
-        step(.broadcast(.removeLink(peer)), at: now)
-        handler.notifier.publish(Mesh.Notice(.guestLeft, peer: peer, text: reason))
     }
 }

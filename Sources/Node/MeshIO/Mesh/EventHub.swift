@@ -24,6 +24,9 @@ package final class EventHub<Event: Sendable>: Sendable {
 
     var lostCount: UInt64 { state.withLock { $0.lostCount } }
 
+    /// Counts an event that a reader with a buffer of its own has missed.
+    func noteLoss() { state.withLock { $0.lostCount += 1 } }
+
     /// The events after this call that match a filter.
     func stream(where isWanted: @escaping @Sendable (Event) -> Bool) -> AsyncStream<Event> {
         let (stream, continuation) = AsyncStream.makeStream(

@@ -35,9 +35,11 @@ extension Mesh {
         public var operationTimeout: Interval = .seconds(10)
         /// The maximum number of concurrent operations: 8,192; further ones fail with ``MeshError/busy``.
         public var maxOperations = 8_192
-        /// The maximum number of events buffered for a slow reader: 1,024; beyond it the oldest are dropped and
+        /// The maximum number of events buffered for a slow reader: 5,120; beyond it the oldest are dropped and
         /// counted.
-        public var maxEvents = 1_024
+        ///
+        /// One repair of broadcasts can bring 4,096 at once.
+        public var maxEvents = 5_120
         /// Diagnostic logging; off by default.
         public var logging: Logging?
         /// Limits the node's links, and has other nodes forward its frames; `nil`, the default, links every pair.
@@ -81,6 +83,7 @@ extension Mesh {
             // Without learned routes, a direct message that needs a relay is flooded and so is as fast as a broadcast.
             // A stale route would delay it until its timeout.
             node.broadcast = Broadcast.Settings(routeLimit: 0)
+            node.broadcast?.repairs = true
             self.node = node
             self.folder = folder
         }

@@ -54,6 +54,8 @@ extension Mesh {
         public let path: [NodeID]
         /// The number of further hops that the message was allowed when it arrived.
         public let timeToLive: Int
+        /// When the sender's clock says it was sent; `nil` if it is unsigned and an older node or a tab carried it.
+        public let sent: Instant?
         /// The sender's verified key; `nil` for an unsigned message, whose sender and content a relay may have changed.
         public internal(set) var signer: PublicKey?
         /// Whether only the recipients could read the message.
@@ -70,7 +72,8 @@ extension Mesh {
             payload = envelope.payload
             isDirect = !isToAll
             path = envelope.path
-            timeToLive = Int(envelope.timeToLive) - 1
+            timeToLive = max(Int(envelope.timeToLive) - 1, 0)
+            sent = envelope.sent
         }
     }
 }

@@ -18,7 +18,7 @@ extension TCPTransport {
         writer.byte(LinkFrame.Kind.message.rawValue)
         var frame = writer.take()
         LinkFrame.appendContent(message, to: &frame)
-        relay(frame: frame, to: peer)
+        relay(frame: frame, to: peer, wire: message.wire)
     }
 
     mutating func relay(own message: some WireCodable, to peer: NodeID) {
@@ -28,9 +28,9 @@ extension TCPTransport {
         relay(frame: writer.take(), to: peer)
     }
 
-    private mutating func relay(frame: [UInt8], to peer: NodeID) {
+    private mutating func relay(frame: [UInt8], to peer: NodeID, wire: UInt64 = WireVersion.customMessages) {
         guard admits(byteCount: frame.count - 1, to: peer, limit: Frame.byteLimit) else { return }
-        guard let overlay, openSession(with: peer, in: overlay), overlay.relay.send(frame, to: peer) else {
+        guard let overlay, openSession(with: peer, in: overlay), overlay.relay.send(frame, to: peer, wire: wire) else {
             return counters.lostWithoutLink += 1
         }
         counters.sent += 1

@@ -8,14 +8,16 @@ import Synchronization
 package final class KeySubscription: Sendable {
     /// A key, or a key prefix followed by `*`; `nil` subscribes to the messages sent to this node.
     package let pattern: Bytes?
-    /// The maximum number of buffered messages, 1,024; beyond it the oldest are dropped.
-    private static let messageLimit = 1_024
+    /// The most buffered messages, beyond which the oldest are dropped; one repair can bring 4,096 at once.
+    private static let messageLimit = 5_120
 
     private struct State {
         /// The changed keys, in the order of their first change since they were last taken.
         var order = Ring<Bytes>()
         var newest: [Bytes: Mesh.Change] = [:]
         var messages = Ring<Mesh.Message>()
+        /// The messages that were dropped since the last one was taken.
+        var missedCount: Int = 0
         var waiters: [CheckedContinuation<Void, Never>] = []
         var hasEnded = false
     }
@@ -35,16 +37,25 @@ package final class KeySubscription: Sendable {
         }
     }
 
-    func publish(_ message: Mesh.Message) {
-        guard pattern == nil else { return }
+    /// Returns whether an older message had to be dropped.
+    func publish(_ message: Mesh.Message) -> Bool {
+        guard pattern == nil else { return false }
+        var isFull: Bool = false
         update { state in
-            if state.messages.count == Self.messageLimit { _ = state.messages.popFirst() }
+            isFull = state.messages.count == Self.messageLimit
+            if isFull, state.messages.popFirst() != nil { state.missedCount += 1 }
             state.messages.append(message)
         }
+        return isFull
     }
 
-    /// Removes and returns the next message, if there is one.
-    package func takeMessage() -> Mesh.Message? { state.withLock { $0.messages.popFirst() } }
+    /// Removes and returns the next message, if there is one, with the number of those dropped just before it.
+    package func takeMessage() -> (message: Mesh.Message, missedCount: Int)? {
+        state.withLock { state in
+            defer { state.missedCount = 0 }
+            return state.messages.popFirst().map { ($0, state.missedCount) }
+        }
+    }
 
     /// Ends the sequence of changes.
     func end() { update { $0.hasEnded = true } }

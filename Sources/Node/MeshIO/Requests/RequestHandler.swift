@@ -201,7 +201,7 @@ extension RequestHandler {
         let deliver: @Sendable (Mesh.Message) -> Void = { [notifier, subscriptions] message in
             notifier.publish(.message(message.payload, from: message.sender, toAll: !message.isDirect))
             notifier.publish(Mesh.Notice(.message, peer: message.sender, message: message))
-            for subscription in subscriptions.values { subscription.publish(message) }
+            for subscription in subscriptions.values where subscription.publish(message) { notifier.events.noteLoss() }
         }
         if !secureInbox.take(envelope, deliver: deliver) { deliver(Mesh.Message(envelope, isToAll: isToAll)) }
     }

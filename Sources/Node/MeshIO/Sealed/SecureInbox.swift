@@ -69,7 +69,8 @@ package struct SecureInbox: Sendable {
 extension Mesh.Message {
     fileprivate init(_ statement: SecureMessaging.Statement, in carrier: Broadcast.Envelope) {
         let envelope = Broadcast.Envelope(
-            id: carrier.id, timeToLive: carrier.timeToLive, path: carrier.path, payload: statement.payload)
+            id: carrier.id, timeToLive: carrier.timeToLive, path: carrier.path, payload: statement.payload,
+            sent: statement.sent)
         self.init(envelope, isToAll: statement.recipients.isEmpty)
         signer = PublicKey(statement.sender)
         isSealed = statement.kind == .sealed

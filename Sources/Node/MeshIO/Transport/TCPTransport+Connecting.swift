@@ -136,7 +136,7 @@ extension TCPTransport {
         noteStart(hello, of: key.id)
         if link.isSearch { hostSearch.end(at: link.remote, isLinked: true, now) }
         updateTrust { $0.openLink(with: key, hello, isInitiator: link.isInitiator, isLoopback: isLoopback) }
-        peer.pendingMessages.drain(&link.outgoing)
+        peer.pendingMessages.drain(&link.outgoing, wire: link.wireVersion)
         markDirty(link)
         openDatagrams(link, port: hello.datagramPort == 0 || link.isTunnel ? nil : hello.datagramPort)
         handshakes.removeAll { $0 === link }

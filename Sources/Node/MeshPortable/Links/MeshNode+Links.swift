@@ -1,5 +1,15 @@
 package import MeshCore
 
+extension MeshNode.Message {
+    /// Whether the node may pass it on, and so needs its links to be up to date.
+    package var mayCarryBroadcast: Bool {
+        switch self {
+        case .broadcast, .plumtree: true
+        case .raft, .swim, .heartbeat, .gossip, .hyparview: false
+        }
+    }
+}
+
 // What follows for a node from the links that its transport has.
 extension MeshNode {
     /// The linked peers, and the live members that an overlay reaches through them.

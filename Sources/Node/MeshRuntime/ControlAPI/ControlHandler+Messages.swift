@@ -10,7 +10,12 @@ extension ControlHandler {
             $0.send(try $0.payload(of: $1), ifLive: try $1.node(at: 1), awaitsReceipt: $1.has("wait"))
         },
         Route("GET /messages?follow") { handler, _ in
-            handler.subscribe(nil) { $0.takeMessage()?.json }
+            handler.subscribe(nil) { subscription in
+                guard let (message, missedCount) = subscription.takeMessage() else { return nil }
+                var json: JSON = message.json
+                if missedCount > 0 { json.add("missed", .count(missedCount)) }
+                return json
+            }
         },
     ]
 

@@ -111,7 +111,7 @@ extension Mesh.Message {
     var json: JSON {
         var object: JSON = [
             "from": .node(sender), "id": .id(id), "toAll": .flag(!isDirect), "path": .list(path.map { .node($0) }),
-            "hops": .count(hops), "ttl": .count(timeToLive), "text": .bytes(payload),
+            "hops": .count(hops), "ttl": .count(timeToLive), "sent": .time(sent), "text": .bytes(payload),
         ]
         guard let signer else { return object }
         object.add("signer", .text("\(signer)"))

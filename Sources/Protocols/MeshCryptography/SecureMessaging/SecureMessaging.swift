@@ -85,6 +85,8 @@ package enum SecureMessaging {
         /// The application's bytes.
         package let payload: Bytes
 
+        package var sent: Instant { stamp.time }
+
         init(_ kind: Kind, sender: PeerKey, stamp: Stamp, recipients: [PeerKey], payload: Bytes = Bytes()) {
             self.kind = kind
             self.sender = sender

@@ -24,8 +24,9 @@ extension Overlay {
         package mutating func close(with peer: NodeID) { sessions[peer] = nil }
 
         /// Returns `false` if the frame is dropped at once.
-        package mutating func send(_ frame: [UInt8], to peer: NodeID) -> Bool {
-            update(peer) { $0.send(frame) } ?? false
+        package mutating func send(_ frame: [UInt8], to peer: NodeID, wire: UInt64 = WireVersion.customMessages) -> Bool
+        {
+            update(peer) { $0.send(frame, wire: wire) } ?? false
         }
 
         package mutating func receive(_ packet: Bytes, from peer: NodeID) -> Reception {
@@ -57,7 +58,8 @@ extension Overlay {
             let rest = min(Int(envelope.timeToLive), limit - envelope.hops + 1)
             guard rest >= 1 else { return nil }
             return Broadcast.Envelope(
-                id: envelope.id, timeToLive: UInt8(rest), path: envelope.path, payload: envelope.payload)
+                id: envelope.id, timeToLive: UInt8(rest), path: envelope.path, payload: envelope.payload,
+                sent: envelope.sent)
         }
         switch message {
         case .broadcast(.broadcast(let envelope)): return limited(envelope).map { .broadcast(.broadcast($0)) }

@@ -21,6 +21,8 @@ extension Overlay {
             /// Reports that frames were lost.
             case loss
             case frame
+            /// A frame of wire version 3, which an older build ignores as it does any unknown content.
+            case datedFrame
         }
 
         /// The keys of one handshake.
@@ -44,7 +46,7 @@ extension Overlay {
         private var nextOffer: Int64 = 0
         /// The peer's last offer, and the answer to repeat if it comes again.
         private var answered: (offer: [UInt8], packet: [UInt8])?
-        private var waiting: [(frame: [UInt8], since: Int64)] = []
+        private var waiting: [(frame: [UInt8], content: Content, since: Int64)] = []
         private var waitingBytes: Int = 0
         private var hasUnreportedGap: Bool = false
         private var nextGapReport: Int64 = 0
@@ -57,13 +59,14 @@ extension Overlay {
         package init(_ crypto: Crypto) { self.crypto = crypto }
 
         /// Seals a frame, or keeps it until there are keys; returns `false` if too much is waiting.
-        package mutating func send(_ frame: [UInt8]) -> Bool {
+        package mutating func send(_ frame: [UInt8], wire: UInt64 = WireVersion.customMessages) -> Bool {
+            let content: Content = wire < WireVersion.datedMessages ? .frame : .datedFrame
             guard current == nil else {
-                seal(.frame, frame)
+                seal(content, frame)
                 return true
             }
             guard waitingBytes < Self.waitingLimit else { return false }
-            waiting.append((frame, round))
+            waiting.append((frame, content, round))
             waitingBytes += frame.count
             sendOffer()
             return true
@@ -150,7 +153,7 @@ extension Overlay {
 
         private mutating func adopt(_ keys: Keys) {
             (previous, current, isInterrupted) = (current, keys, true)
-            for (frame, _) in exchange(&waiting, with: []) { seal(.frame, frame) }
+            for (frame, content, _) in exchange(&waiting, with: []) { seal(content, frame) }
             waitingBytes = 0
         }
 
@@ -193,7 +196,8 @@ extension Overlay {
             }
             reportGap()
             if content.first == Content.loss.rawValue { isInterrupted = true }
-            return content.first == Content.frame.rawValue ? .frame(Array(content.dropFirst())) : .nothing
+            let isFrame: Bool = content.first == Content.frame.rawValue || content.first == Content.datedFrame.rawValue
+            return isFrame ? .frame(Array(content.dropFirst())) : .nothing
         }
 
         /// Tells both ends of a gap, unless they were just told of another; a later round then does.

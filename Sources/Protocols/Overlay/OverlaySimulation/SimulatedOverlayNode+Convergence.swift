@@ -43,6 +43,7 @@ extension SimulatedOverlayNode {
             guard shouldContinue() else { return nil }
             let (start, number) = (simulation.now, UInt64(second))
             observer.arrivals = 0
+            if second == 10 { (observer.packets, observer.bytes) = (0, 0) }
             if second >= 10 {
                 let sender = nodes[Int(Random.further(experiment.seed, number) % UInt64(nodes.count))]
                 simulation.command(Command(kind: .broadcast, number: number, bits: 0), at: sender, observing: &observer)

@@ -104,7 +104,7 @@ extension SimulatedOverlayNode {
         let carrier: Broadcast.Envelope
         var target = packet.target
         switch try? MeshNode.Message(from: &reader) {
-        case .broadcast(.broadcast(let envelope))?: carrier = envelope
+        case .broadcast(.broadcast(let envelope))?, .plumtree(.envelope(let envelope, _, _))?: carrier = envelope
         case .broadcast(.direct(let envelope, let receiver, _))?: (carrier, target) = (envelope, receiver)
         case _: return
         }

@@ -126,6 +126,7 @@ package struct SimulatedOverlayNode: StateMachine {
     package init(id: NodeID, nodes: [NodeID], region: Bytes = Bytes(), settings: Settings, random: Random) {
         var configuration = MeshNode.Configuration(id: id, peers: settings.hasMembership ? nodes : [])
         configuration.broadcast = Broadcast.Settings(timeToLive: Overlay.Settings.broadcastTimeToLive, routeLimit: 0)
+        configuration.broadcast?.repairs = true
         if settings.hasMembership { (configuration.swim, configuration.gossip) = (Swim.Settings(), Gossip.Settings()) }
         self.node = MeshNode(configuration, random: random)
         self.overlay = Overlay.Node(
@@ -292,6 +293,7 @@ extension SimulatedOverlayNode {
         }
         for neighbour in overlay.neighbours where !current.contains(neighbour.id) {
             stepNode(.command(.broadcast(.addLink(neighbour.id))), at: now, into: &outbox)
+            stepNode(.command(.broadcast(.greet(neighbour.id))), at: now, into: &outbox)
         }
     }
 }

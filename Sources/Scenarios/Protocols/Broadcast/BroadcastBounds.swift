@@ -32,7 +32,7 @@ extension Run {
         let links = worstBroadcastLink
         var bounds = BroadcastBounds(hop: links.addedLatency, isDuplicating: links.duplication > .zero)
         var rounds: Int64 = 1
-        if let plumtree = configuration.plumtree {
+        if let plumtree = configuration.plumtree ?? configuration.broadcastTree {
             bounds.window = plumtree.referenceWindow
             bounds.graftTimeout = plumtree.graftTimeout
             // A duplicate prunes a link only while the message is in the seen-set.
@@ -54,7 +54,7 @@ extension Run {
         }
         // Only Plumtree repairs, and thereby delays, a lost copy; it may do so for one message in twenty.
         let loss = links.loss.millionths + links.corruption.millionths
-        if configuration.plumtree != nil, loss * others > 50_000 || links.queueBytes > 0 {
+        if bounds.graftTimeout != nil, loss * others > 50_000 || links.queueBytes > 0 {
             bounds.obstacle = UntestedReason(
                 "the network loses messages all the time", "move the loss or the queue limit to the timeline")
         }
@@ -86,10 +86,11 @@ extension Run {
         }
         include(network.base)
         let id = Broadcast.MessageID(origin: NodeID(1), number: 0)
+        let envelope: Broadcast.Envelope = Broadcast.Envelope(id: id, timeToLive: 1, path: [], payload: "")
         let messages: [MeshNode.Message] = [
-            .broadcast(.broadcast(Broadcast.Envelope(id: id, timeToLive: 1, path: [], payload: ""))),
+            .broadcast(.broadcast(envelope)),
             .plumtree(.payload(id, hops: 1, age: 0, "")), .plumtree(.have([])), .plumtree(.graft(nil)),
-            .plumtree(.prune),
+            .plumtree(.prune), .plumtree(.envelope(envelope, age: .zero, isPushedToAll: false)),
         ]
         let kinds = messages.map { $0.kind }
         for node in simulation.nodes {

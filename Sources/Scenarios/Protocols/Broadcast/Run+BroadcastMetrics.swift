@@ -81,7 +81,7 @@ extension Run {
 extension MeshNode.Configuration {
     /// The time after the last fault and message by which all nodes must have every broadcast.
     var broadcastTime: Interval {
-        if let plumtree { return plumtree.payloadRetention }
+        if let tree = plumtree ?? broadcastTree { return tree.payloadRetention }
         let broadcast = broadcast ?? Broadcast.Settings()
         return broadcast.interval * Int64(broadcast.rounds) + .seconds(2)
     }

@@ -4,6 +4,7 @@ import MeshCore
 extension ScenarioGenerator {
     /// Generates a scenario for flooding in a small cluster or for Plumtree over HyParView.
     mutating func generateBroadcast() {
+        if chooser.chance(20, "repaired broadcasts") { return generateRepairedBroadcast() }
         if chooser.chance(65, "dense faults") { return generateDenseBroadcast() }
         if chooser.chance(35, "steady broadcasts") { return generateSteadyBroadcast() }
         let isTree = chooser.chance(60, "tree")
@@ -27,6 +28,24 @@ extension ScenarioGenerator {
         guard isTree else { return }
         expect.append("always broadcast-reaches-all")
         generatePermanentFaults(Self.outages)
+    }
+
+    /// Generates a scenario for the broadcasts of a real node, whose outages end while the payloads are still kept.
+    private mutating func generateRepairedBroadcast() {
+        chooseNodeCount([2, 3, 5, 8, 12, 20])
+        let links: String = chooser.one(of: ["", "swim, ", "swim, ", "hyparview, "], "source of links")
+        begin("Repaired broadcasts", running: links + "broadcast")
+        cluster.append("broadcast repair on  ttl 10  fanout 0  rounds 1  degree 0  seen 300s  payload-limit 24KiB")
+        faultStart = 5_000
+        faultEnd = faultStart + chooser.number(3, 8, "storm") * 1_000
+        generateNetwork(roundTrip: 100, timeout: 400)
+        generateSwarm(share: strategy == .uniform ? 100 : 35, hasDisk: false)
+        workloads.append(
+            "workload broadcast\n  rate \(chooser.one(of: [1, 5, 20] as [Int64], "broadcast rate"))/s  values 64B\n"
+                + "  mix broadcast 80% send 20%\n  from \(faultStart)ms until \(faultEnd + 2_000)ms\n")
+        timeline.append("at \(faultEnd)ms  heal everything")
+        expect += ["always broadcast-safety", "always broadcast-reaches-all"]
+        recoveryTime = 45_000
     }
 
     private mutating func generateFlooding() {
@@ -72,6 +91,7 @@ extension ScenarioGenerator {
             }
         } else {
             cluster.append("broadcast rounds \(rounds)  payload-limit 24KiB")
+            cluster.append("broadcast repair \(chooser.chance(40, "steady repair") ? "on" : "off")")
         }
         let rate = chooser.one(of: nodes > 8 ? [10, 20, 30] : [10, 30, 60] as [Int64], "broadcast rate")
         let isNarrow = chooser.chance(25, "narrow links")

@@ -140,6 +140,26 @@ extension ScenarioTemplate {
               always broadcast-stability
             """),
         ScenarioTemplate(
+            "bridges", .gossip,
+            """
+            scenario "One far link joins two halves of a mesh"
+            duration 85s
+            cluster
+              nodes 24
+              run broadcast
+              broadcast repair on
+            network
+              latency uniform 1ms..20ms
+            workload broadcast
+              rate 2/s  values 64B
+              from 3s until 10s
+            timeline
+              at 1s  partition n1..n12 | n13..n24 | {n1, n13} for 45s
+            expect
+              always broadcast-safety
+              always broadcast-reaches-all
+            """),
+        ScenarioTemplate(
             "longSleepers", .gossip,
             """
             scenario "A machine wakes up with old messages"

@@ -12,7 +12,7 @@ extension MeshCheckers: SubjectDialect {
         runsRaft = simulation.nodes.contains { simulation[$0].raft != nil }
         runsOtherProtocols = simulation.nodes.contains { simulation[$0].runsProtocolBesidesRaft }
         runsSwim = scenario.cluster.protocols.swim
-        broadcast.hopLimit = (settings.broadcast ?? Broadcast.Settings()).timeToLive
+        broadcast.hopLimit = settings.broadcastTree != nil ? 0 : (settings.broadcast ?? Broadcast.Settings()).timeToLive
     }
 
     public static var vocabulary: Scenario.Vocabulary { .standard }

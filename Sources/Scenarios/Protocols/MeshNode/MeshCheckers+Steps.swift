@@ -20,6 +20,7 @@ extension MeshCheckers {
         case .raft(.appendReply), .raft(.snapshotReply): acknowledgingPeer = peer
         case .broadcast(let message): broadcast.arrives(message, at: now)
         case .plumtree(.payload(let id, _, _, _)): broadcast.countCopy(id, at: now)
+        case .plumtree(.envelope(let envelope, _, _)): broadcast.countCopy(envelope.id, at: now)
         case .heartbeat: revivals.receivesHeartbeat(node, from: peer, at: now)
         case .raft, .plumtree, .swim, .gossip, .hyparview: break
         }
@@ -57,7 +58,9 @@ extension MeshCheckers {
             case .output(.heartbeat(let output)):
                 // With both detectors, SWIM's view is the node's, as on a real node.
                 if !runsSwim { recordBelief(output.beliefChange, context, simulation, &recorder) }
-            case .output(.broadcast(let output)): broadcast.emitted(output, context)
+            case .output(.broadcast(let output)):
+                broadcast.localTime = simulation.localTime(of: context.node)
+                broadcast.emitted(output, context)
             case .output(.plumtree(let output)): broadcast.emitted(output, context)
             case .output(.hyparview): broadcast.linksChanged()
             case .send(.swim(let message), to: let peer): sent(message, to: peer, context, simulation)

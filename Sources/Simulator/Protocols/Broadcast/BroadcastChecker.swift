@@ -11,6 +11,8 @@ public struct BroadcastChecker: Sendable {
     public private(set) var violations: [Violation] = []
     /// The maximum number of hops of a message; 0 means no limit.
     public var hopLimit = 0
+    /// The clock of the node whose outputs follow; without it, the times of messages are not checked.
+    package var localTime: Instant?
     /// How often a message ran out of hops before every node had it.
     public private(set) var endedCount: Int64 = 0
     /// The numbers of direct messages that were sent, confirmed and abandoned.
@@ -54,6 +56,7 @@ public struct BroadcastChecker: Sendable {
 
         var event: UInt64
         var fingerprint: UInt64
+        var localTime: Instant?
         /// The nodes that have the message in their current incarnation.
         var replicas: BitSet
         /// For each node, one plus the index of the node that it received the message from; empty if messages carry no
@@ -71,6 +74,7 @@ public struct BroadcastChecker: Sendable {
     private struct DirectRecord: Sendable {
         var receiver: NodeID
         var fingerprint: UInt64
+        var localTime: Instant?
         var context: EventContext
         var isReceived = false
         var incarnation: UInt32?
@@ -149,13 +153,15 @@ extension BroadcastChecker {
         case .sent(let id, let payload): sent(id, payload, context)
         case .delivered(let envelope):
             checkHops(envelope, context)
+            checkTime(envelope, messageIndices[envelope.id].flatMap { messages[$0].localTime }, context)
             delivered(envelope.id, envelope.payload, hops: envelope.hops, path: envelope.path, context)
         case .sentDirect(let id, let receiver, let payload):
             direct.sent += 1
             directMessages[id] = DirectRecord(
-                receiver: receiver, fingerprint: Self.fingerprint(payload), context: context)
+                receiver: receiver, fingerprint: Self.fingerprint(payload), localTime: localTime, context: context)
         case .received(let envelope):
             if envelope.id.origin != context.node { checkHops(envelope, context) }
+            checkTime(envelope, directMessages[envelope.id]?.localTime, context)
             received(envelope, context)
         case .confirmed(let id, let receiver):
             direct.confirmed += 1
@@ -182,7 +188,7 @@ extension BroadcastChecker {
     public mutating func sent(_ id: Broadcast.MessageID, _ payload: Bytes, _ context: EventContext) {
         var record = Record(
             id: id, time: context.time, size: payload.count, epoch: epoch, event: context.event,
-            fingerprint: Self.fingerprint(payload), replicas: BitSet())
+            fingerprint: Self.fingerprint(payload), localTime: localTime, replicas: BitSet())
         record.replicas.insert(nodeIndex(context.node))
         if id.origin != context.node || messageIndices.contains(id) {
             return violations.addFirst(
@@ -227,6 +233,13 @@ extension BroadcastChecker {
     package func sendEvidence(_ index: Int) -> Evidence {
         let record = messages[index]
         return Evidence(event: record.event, time: record.time, node: record.id.origin, "sends \(record.id)")
+    }
+
+    private mutating func checkTime(_ envelope: Broadcast.Envelope, _ expected: Instant?, _ context: EventContext) {
+        guard let expected, let sent = envelope.sent, sent != expected else { return }
+        violations.addFirst(
+            BroadcastProperties.sent, "\(envelope.id) has the time \(sent), but was sent at \(expected) by its clock",
+            [context.evidence("receives \(envelope)")])
     }
 
     private mutating func checkHops(_ envelope: Broadcast.Envelope, _ context: EventContext) {

@@ -3,7 +3,7 @@ public enum BroadcastProperties {
     public static let once = Property("broadcast-once", "a node that stays up delivers a message at most once")
 
     public static let sent = Property(
-        "broadcast-sent", "every delivered message was sent, with the same payload, by its stated origin")
+        "broadcast-sent", "every delivered message was sent, with the same payload and time, by its stated origin")
 
     public static let path = Property(
         "broadcast-path", "a message's path starts at its origin and lists the nodes it passed, each once")

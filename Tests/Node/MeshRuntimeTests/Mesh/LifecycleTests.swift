@@ -37,6 +37,26 @@ struct LifecycleTests {
         await #expect(throws: MeshError.self) { try await paused.start() }
     }
 
+    @Test("A paused node gets the broadcasts that it has missed, once and with their times")
+    func repairedBroadcast() async throws {
+        let cluster = try await Cluster(3, patience: .seconds(60))
+        let (sender, away) = (cluster.nodes[0], cluster.nodes[2])
+        _ = try await sender.propose(.put(key: "k", value: "linked"))
+        var messages = away.notices.compactMap(\.message).makeAsyncIterator()
+        try await away.pause()
+        let start = SystemClock.now.wall
+        try await sender.broadcast("missed")
+        let end = SystemClock.now.wall
+        try await away.resume()
+        let missed = try #require(await messages.next())
+        #expect(missed.payload == "missed" && missed.sender == sender.id)
+        #expect((start...end).contains(try #require(missed.sent)))
+        try await sender.send("direct", to: away.id)
+        let direct = try #require(await messages.next())
+        #expect(direct.payload == "direct" && direct.sent ?? .zero >= end)
+        await cluster.stop()
+    }
+
     @Test("A stopped node starts again with its data and new streams, and dates only the entries of this run")
     func restart() async throws {
         let folder = try TemporaryFolder(inMemory: true)

@@ -60,6 +60,7 @@ struct OverlayNodesTests {
         var created = 0
         let cluster = try nodes(6) { configuration in
             if created < 5 { configuration.overlay = Mesh.OverlaySettings(maxPeers: 4) }
+            if created == 5 { configuration.node.broadcast?.repairs = false }
             created += 1
         }
         let (notices, arrivals) = (cluster[0].notices, cluster[5].notices)
@@ -75,7 +76,7 @@ struct OverlayNodesTests {
         let roles = try await cluster[0].status.overlay?.links.map(\.role).sorted()
         // The fourth link is a shortcut, or a ring link for as long as a peer's view of the ring differs.
         #expect(roles?.count == 4 && roles?.prefix(3) == ["plain", "ring", "ring"])
-        // That node would ignore a message with the overlay's higher hop limit.
+        // That node floods, and would ignore a message with the overlay's higher hop limit.
         try await cluster[0].broadcast("to all")
         #expect(await arrivals.first { $0.kind == .message }?.message?.timeToLive ?? 64 < 10)
         await cluster.stop()

@@ -89,6 +89,7 @@ extension Room {
         // MARK: - Sending
 
         package func send(_ message: MeshNode.Message, to guest: NodeID) {
+            guard message.wire < WireVersion.datedMessages else { return }
             var body: [UInt8] = []
             LinkFrame.appendContent(message, to: &body)
             host?.send(Frame(.message, Bytes(body)), to: guest)
