@@ -7,6 +7,8 @@ struct RunWatch {
     var nextCheck: Int = 0
     var probeCount: Int = 0
     var firstProcessorTime: Int?
+    /// When it was last seen running; a look may also find it at a stop that the tracer has yet to collect.
+    var lastRunning: Int = 0
     var isOverLimit: Bool = false
     /// Whether the thread is to be reported as ``ThreadEvent/computes(_:)``.
     var isOverdue: Bool = false
@@ -40,15 +42,19 @@ extension Tracer {
             watch.nextCheck = elapsed + (watch.firstProcessorTime == nil ? 0 : Time.second / 16)
             let (isRunning, processorTime) = elapsed < Time.second / 4 ? (true, nil) : Self.activity(of: thread)
             watch.firstProcessorTime = watch.firstProcessorTime ?? processorTime
+            if isRunning { watch.lastRunning = elapsed }
             // A thread on a busy machine may run only a part of the time.
-            let used: Int = isRunning ? (processorTime ?? 0) - (watch.firstProcessorTime ?? 0) : elapsed
+            let computed: Int = (processorTime ?? 0) - (watch.firstProcessorTime ?? 0)
+            let used: Int = isRunning ? computed : elapsed - watch.lastRunning
             watch.isOverdue = isRunning && used >= Self.computation.length && keepsOthersWaiting(thread, for: used)
             if used >= settings.spinLimit * Time.second {
-                guard isRunning, hasCompany, !watch.isOverLimit || used < 2 * settings.spinLimit * Time.second else {
+                // On a busy machine the timer also fires while the tracer steps through a loop, which must go on.
+                let hasTime: Bool = mayInterrupt && !watch.isOverLimit || used < 2 * settings.spinLimit * Time.second
+                guard isRunning, mayBeReleased(thread), hasTime else {
                     giveUp(thread, isRunning: isRunning)
                     return false
                 }
-                watch.isOverLimit = true
+                if mayInterrupt { watch.isOverLimit = true }
             }
         }
         return hasCompany && (watch.isOverLimit || watch.isOverdue || elapsed >= watch.nextProbe)
