@@ -14,8 +14,12 @@ async function open(t, link, page, name) {
     const tab = await t.page("chromium", `${link.replace(/[^/]*#/, `${page}#`)}&name=${encodeURIComponent(name)}`);
     await tab.until(() => document.querySelector("main:not([hidden])") !== null);
     tab.click = (selector) => tab.run((selector) => document.querySelector(selector).click(), selector);
+    const includes = (selector, text) => document.querySelector(selector)?.textContent.includes(text);
     tab.shows = (selector, text) =>
-        tab.until((selector, text) => document.querySelector(selector)?.textContent.includes(text), selector, text);
+        tab.until(includes, selector, text).catch(async (cause) => {
+            const page = await tab.run(() => document.body.innerText);
+            throw new Error(`${selector} lacks "${text}" in this page:\n${page}`, { cause });
+        });
     tab.type = async (selector, text) => {
         await tab.until((selector) => !document.querySelector(selector).readOnly, selector);
         await tab.run((selector) => document.querySelector(selector).focus(), selector);
