@@ -221,7 +221,8 @@ struct ProcessCluster: Sendable {
         }
         if let reason = driver?.openReason { return reason }
         let running: [NodeID] = hosts.filter { $0.service != nil }.compactMap(\.node)
-        if history.faults.calmSince == .zero, running.contains(where: { !directory[$0].isReady }) {
+        // An audit covers the nodes of its clients, and the others may be standbys.
+        if driver == nil, history.faults.calmSince == .zero, running.contains(where: { !directory[$0].isReady }) {
             return "without any fault, " + directory.reasonToWait(for: nil, among: running)
         }
         guard !hasExpectations, !history.isEmpty else { return nil }
