@@ -80,3 +80,17 @@ class GeneratedHostTests(MeshTest):
             text = subprocess.check_output(["unshare", "-Urm", "sh", "-ec", script, MESH], text=True)
             with self.subTest(script):
                 self.assertEqual(re.findall(r"n1 \| (.*)", text), 2 * re.findall(r"^[ab/]+$", text, re.M))
+
+    def test_a_run_without_faults_holds_only_if_each_node_becomes_ready(self):
+        steps = {"at once": "", "late": "time.sleep(2)", "never": "time.sleep(99)"}
+        for seed in range(12):
+            choose = random.Random(seed)
+            kinds = choose.choices(list(steps), k=choose.randint(1, 4))
+            line = choose.choice(['ready prints "up"', 'ready "test -e /tmp/up"'])
+            program = "import os, time\n"
+            for number, kind in enumerate(kinds, 1):
+                program += f"if os.environ['MESH_HOST'] == 'n{number}': {steps[kind] or 'pass'}\n"
+            program += "open('/tmp/up', 'w').close()\nprint('up', flush=True)\ntime.sleep(99)\n"
+            self.scenario(f"  {line}", program, nodes=len(kinds))
+            with self.subTest(kinds=kinds, line=line):
+                self.mesh("replay", "test.mesh", status=3 if "never" in kinds else 0)

@@ -27,7 +27,7 @@ final class ServedNode: Sendable {
         _ body: (ServedNode) async throws -> Void
     ) async throws {
         let folder = try TemporaryFolder()
-        let cluster = try await Cluster(1, patience: .seconds(60))
+        let cluster = try await Cluster(1, timeout: .seconds(60))
         let listeners = try [true, false].map { mayWrite in
             var listener = try ControlListener(address: Address("127.0.0.1:0"), mayWrite: mayWrite, policy: policy)
             listener.isBeyondLoopback = isBeyondLoopback

@@ -6,7 +6,7 @@ import Testing
 struct LifecycleTests {
     @Test("A paused leader hands over, works on its own copy, refuses the store, and catches up when it is resumed")
     func pause() async throws {
-        let cluster = try await Cluster(3, patience: .seconds(60))
+        let cluster = try await Cluster(3, timeout: .seconds(60))
         _ = try await cluster.nodes[0].propose(.put(key: "k", value: "before"))
         let leader = try await cluster.nodes[0].leader
         let paused = cluster.nodes.first { $0.id == leader } ?? cluster.nodes[0]
@@ -39,7 +39,7 @@ struct LifecycleTests {
 
     @Test("A paused node gets the broadcasts that it has missed, once and with their times")
     func repairedBroadcast() async throws {
-        let cluster = try await Cluster(3, patience: .seconds(60))
+        let cluster = try await Cluster(3, timeout: .seconds(60))
         let (sender, away) = (cluster.nodes[0], cluster.nodes[2])
         _ = try await sender.propose(.put(key: "k", value: "linked"))
         var messages = away.notices.compactMap(\.message).makeAsyncIterator()
@@ -92,7 +92,7 @@ struct LifecycleTests {
 
     @Test("A command that is sent again is counted")
     func repeats() async throws {
-        let cluster = try await Cluster(3, patience: .seconds(60))
+        let cluster = try await Cluster(3, timeout: .seconds(60))
         for node in cluster.nodes { _ = try await node.propose(.put(key: "k", value: "1")) }
         let node = cluster.nodes[0]
         cluster.network.setCut(true, of: node.id)

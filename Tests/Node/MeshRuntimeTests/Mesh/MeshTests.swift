@@ -80,7 +80,7 @@ struct MeshTests {
 
     @Test("A permanently lost member is removed, and the group then needs only a majority of the others")
     func removal() async throws {
-        let cluster = try await Cluster(5, patience: .seconds(5))
+        let cluster = try await Cluster(5, timeout: .seconds(5))
         _ = try await cluster.nodes[0].propose(.put(key: "a", value: "1"))
         for lost in [4, 3] {
             await cluster.nodes[lost].stop()
@@ -99,7 +99,7 @@ struct MeshTests {
 
     @Test("Without a majority an operation times out, and reports what is known of its outcome")
     func minority() async throws {
-        let cluster = try await Cluster(3, patience: .milliseconds(1_500))
+        let cluster = try await Cluster(3, timeout: .milliseconds(1_500))
         _ = try await cluster.nodes[0].propose(.put(key: "a", value: "1"))
         cluster.network.setCut(true, of: NodeID(2))
         await #expect(throws: MeshError.self) { _ = try await cluster.nodes[1].propose(.put(key: "a", value: "2")) }
