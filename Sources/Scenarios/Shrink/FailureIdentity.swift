@@ -1,5 +1,5 @@
-import MeshCore
-import Simulator
+package import MeshCore
+package import Simulator
 
 /// What shrinking preserves of a failure: the property and the check that found it, but not the violation's text.
 ///
@@ -19,6 +19,17 @@ struct FailureIdentity: Equatable {
         // The site of an expectation is its line in the scenario, whose nodes the shrinker may renumber.
         let label = FailureSignature.brokenClaim(report).map { Array($0.description.utf8) } ?? site.label.storage
         site.label = FailureSignature.shape(of: label)
+    }
+}
+
+extension Violation {
+    /// Returns the violation as an anomaly in a history, whose text begins with this name.
+    package func classified(as anomaly: Bytes) -> Violation {
+        // The checkers of orders have one name for all that they find, such as both a lost and a duplicated element.
+        let isOrder: Bool = anomaly == "not-linearizable" || anomaly == "not-sequential"
+        var violation: Violation = labeled(isOrder ? Bytes(Array(text.utf8)) : "")
+        violation.site.anomaly = anomaly
+        return violation
     }
 }
 

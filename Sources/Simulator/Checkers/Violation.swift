@@ -53,6 +53,8 @@ public struct Violation: Equatable, Sendable {
         var line: UInt
         /// Distinguishes the checks that one line of source reports, such as the assertions of a machine.
         package var label: Bytes = ""
+        /// The kind of anomaly in a history, such as `G1a`; unlike those of a label, its digits count.
+        package var anomaly: Bytes = ""
     }
 
     /// Creates a violation.

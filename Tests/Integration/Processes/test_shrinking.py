@@ -4,6 +4,7 @@ MESH_FIXED_STORES sets the number of rounds over all pairs of a front end and a 
 """
 
 import itertools
+import json
 import os
 import random
 import re
@@ -25,6 +26,29 @@ TRIGGERS = {
     "guesses": ("cut n2 -> n1", "heal"),
 }
 NOISE = ["pause n1", "clock n1 skew +3s", "clock n1 skew -1s", "pause n1", "clock n1 drift +500ppm"]
+
+
+def call(process, f, value, result=None, outcome="ok"):
+    return [(process, "invoke", f, value), (process, outcome, f, value if result is None else result)]
+
+
+def reads(*elements):
+    return call(1, "txn", [["r", "K", None]], [["r", "K", list(elements)]])
+
+
+# For each model, short histories by the words that report them. Each gets its own number for "K".
+ANOMALIES = {
+    "fifo-queue": {
+        "more often": call(0, "enqueue", "K") + call(0, "dequeue", None, "K") * 2,
+        "found the queue empty": call(0, "enqueue", "K") + call(0, "dequeue", None) + call(0, "dequeue", None, "K"),
+    },
+    "list-append": {
+        "G1a": call(0, "txn", [["append", "K", 1]], outcome="fail") + reads(1),
+        "G1b": [(0, "invoke", "txn", [["append", "K", 1], ["append", "K", 2]])]
+        + reads(1)
+        + [(0, "ok", "txn", [["append", "K", 1], ["append", "K", 2]])],
+    },
+}
 
 
 class ShrinkingTests(MeshTest):
@@ -76,6 +100,24 @@ class ShrinkingTests(MeshTest):
                 self.shell("[ -e lock ] && sleep 9 && exit 1; : > lock", [*lines, "at 7s heal everything"])
                 small = self.shrink(10)
                 self.assertEqual(re.findall(r"^  at \S+ +(\w+)", small, re.M), ["crash"])
+
+    def test_the_anomaly_stays_the_same_if_a_smaller_run_has_another(self):
+        for model, anomalies in ANOMALIES.items():
+            for pair in itertools.permutations(anomalies, 2):
+                with self.subTest(pair):
+                    for key, name in enumerate(pair):
+                        lines = [
+                            json.dumps({"process": process, "type": kind, "f": f, "value": value}).replace('"K"', str(key))
+                            for process, kind, f, value in anomalies[name]
+                        ]
+                        self.write(f"{key}.sh", "".join(f"echo '{line}'; sleep 0.01\n" for line in lines))
+                    # The second anomaly replaces the first if the node has never crashed.
+                    script = "echo >> starts; sleep 3; sh $MESH_FILES/$(($(wc -l < starts) % 2)).sh"
+                    self.shell(script, ["at 1s crash n1 for 1s"])
+                    text = (self.folder / "test.mesh").read_text().replace("process-safety", "process-history")
+                    self.write("test.mesh", text + f'workload process "true" model {model}\n')
+                    self.assertIn(pair[0], self.mesh("replay", "test.mesh", status=1))
+                    self.assertIn(pair[0], self.replay(self.shrink(12), status=1))
 
     def test_a_command_stays_if_the_failed_one_relies_on_it(self):
         self.shell("rm -f a", ['at 1s run "touch a" on n1', "at 2s crash n1 for 1s", 'at 5s run "cat a" on n1'])

@@ -181,7 +181,8 @@ extension MaelstromChecker {
         for finding in outcome.findings where reason == nil {
             let evidence = finding.details.isEmpty ? finding.lines.map { context.evidence($0) } : finding.details
             let text = "\(finding.property): \(finding.text)"
-            violations.append(Violation(Self.workload, text, evidence: evidence).labeled(Bytes(finding.property)))
+            let violation: Violation = Violation(Self.workload, text, evidence: evidence)
+            violations.append(violation.classified(as: Bytes(finding.property)))
         }
         return violations.isEmpty ? outcome.unknownReason : nil
     }

@@ -1,5 +1,6 @@
 import HistoryCheckers
 import MeshCore
+import Scenarios
 import Simulator
 
 /// The calls of one workload in a run, which it checks with the library of history checkers.
@@ -122,6 +123,6 @@ struct ExternalHistory {
         }
         return .broken(
             Violation(ExternalChecker.workload, "\(name): \(text)", evidence: details.isEmpty ? evidence : details)
-                .labeled(Bytes(name)))
+                .classified(as: Bytes(name)))
     }
 }

@@ -1,6 +1,7 @@
 import CampaignEngine
 import HistoryCheckers
 import MeshCore
+import Scenarios
 import Simulator
 
 extension ClientHistory {
@@ -18,8 +19,8 @@ extension ClientHistory {
             }
             return context.evidence(remark)
         }
-        return Violation(property, "\(anomaly.name): \(anomaly.summary)", evidence: evidence).labeled(
-            Bytes(anomaly.name))
+        return Violation(property, "\(anomaly.name): \(anomaly.summary)", evidence: evidence)
+            .classified(as: Bytes(anomaly.name))
     }
 
     /// The history as a file, with the options that check it for a property.
