@@ -1,7 +1,9 @@
 """Tests the clients that Mesh drives, their audit, and the lines ready and leader."""
 
+import itertools
 import json
 import random
+import re
 import shutil
 
 from support import HERE, MeshTest
@@ -133,6 +135,32 @@ class WorkloadTests(StoreTest):
                 self.assertNotIn("wiped", text)
                 self.assertTrue(mistake != "loopback" or has_bug or "0.0.0.0" in text, text)
 
+    def test_the_store_is_not_blamed_for_an_adapter_that_never_confirms_one_kind_of_operation(self):
+        kinds = {
+            "register": ["read", "write", "cas"],
+            "set": ["read", "add"],
+            "queue": ["dequeue", "enqueue"],
+            "lock": ["acquire", "release"],
+            "bank": ["read", "transfer"],
+            "list-append": ["append"],
+        }
+        choose = random.Random(1)
+        for kind, name in [(kind, name) for kind, names in kinds.items() for name in names]:
+            manner = choose.choice(["refuses", "doubts"])
+            fault = choose.choice(["", "at 2s crash n1 losing unsynced for 1s"])
+            with self.subTest(kind=kind, name=name, manner=manner, fault=fault):
+                self.store(kind, fault=fault, expect=RECOVERS, adapter=f"{STORE} adapter {manner}-{name}")
+                self.assertIn(f"no {name} has ever succeeded", self.replay(3))
+
+    def test_such_an_adapter_hides_no_lost_write(self):
+        fault = "at 5s crash n1 losing unsynced"
+        self.store("register", "unsynced", 1, "", "until 4s", fault, RECOVERS, f"{STORE} adapter refuses-cas")
+        self.assertIn("not-linearizable", self.replay(1))
+
+    def test_a_fault_before_the_first_write_is_blamed_if_only_reads_return(self):
+        self.store("set", "fragile", settings="from 3s", fault="at 2s crash n1 for 500ms", expect=RECOVERS)
+        self.assertIn('has never served "add", although it does on empty disks', self.replay(1))
+
     def test_no_pass_for_an_adapter_that_answers_by_itself(self):
         self.write("adapter.py", """
             import json, sys
@@ -223,6 +251,29 @@ class AuditTests(StoreTest):
     def test_recovery_needs_writes(self):
         self.store("set", "read-only", fault="at 5s crash n1", expect=RECOVERS)
         self.assertIn("the audit could not add k0: read-only", self.replay(1))
+
+    def test_a_node_that_hangs_after_a_fault_has_not_recovered_with_or_without_a_second_thread(self):
+        loops = ["while is_restart: pass", "while is_restart and len(entries) > len(host) - 9: continue"]
+        for loop, threads in itertools.product(loops, [0, 1]):
+            with self.subTest(loop=loop, threads=threads):
+                self.store("set", fault="at 3s crash n1 for 1s", expect=RECOVERS)
+                start = "import _thread\n" + "_thread.start_new_thread(time.sleep, (1e6,))\n" * threads
+                source = (self.folder / "store.py").read_text()
+                self.write("store.py", source.replace('print("listening")', f'print("listening")\n{start}{loop}'))
+                text = self.replay(1)
+                self.assertIn("the audit could not read k0", text)
+                self.assertTrue(threads or "is in an endless loop" in text, text)
+
+    def test_a_replay_can_stop_at_any_moment_of_the_audit(self):
+        self.store("set", "refuses", fault="at 3s crash n1 for 1s", expect=RECOVERS)
+        choose = random.Random(1)
+        # The audit begins at 6 s, and tries for 30 s.
+        for milliseconds in [choose.randrange(6001, 6100), *(choose.randrange(6100, 35_000) for _ in range(3))]:
+            with self.subTest(milliseconds):
+                text = self.mesh("replay", "test.mesh", "--seed", 1, "--until", f"{milliseconds}ms", "--output", status=3)
+                self.assertIn(f"cut short at {milliseconds / 1000:g}s", text)
+                self.assertLessEqual(max(map(float, re.findall(r"^([\d.]+)s ", text, re.M))), milliseconds / 1000)
+        self.assertIn("could not read", self.mesh("replay", "test.mesh", "--seed", 1, "--until", "1h", status=1))
 
     def test_a_standby_can_be_left_out(self):
         self.store("set", nodes=2, cluster='run process "sleep 999" on n2', settings="on n1", expect=RECOVERS)

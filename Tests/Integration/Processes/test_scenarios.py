@@ -209,7 +209,9 @@ class VerdictTests(MeshTest):
         self.assertIn("the daemon python3 ended with status 4", self.mesh("replay", "test.mesh", status=1))
         self.scenario('workload process "false"')
         self.assertIn('on c1, "false" ended with status 1', self.mesh("replay", "test.mesh", status=1))
-        self.scenario("  spin-limit 1s", "while True: pass")
+        self.scenario("", "while True: pass")
+        self.assertIn("is in an endless loop", self.mesh("replay", "test.mesh", status=3))
+        self.scenario("  spin-limit 1s", "import itertools\nfor _ in itertools.count(): pass")
         self.assertIn("ran without a system call", self.mesh("replay", "test.mesh", status=3))
 
     def test_a_disk_error_excuses_only_a_failure_that_follows_soon(self):

@@ -1,4 +1,4 @@
-"""A durable store for the generated workloads: store.py WORKLOAD [BUG]. Its adapter is: store.py adapter.
+"""A durable store for the generated workloads: store.py WORKLOAD [BUG]. Its adapter is: store.py adapter [BUG].
 
 Nodes exchange their logs, so several of them are an eventually consistent set or counter.
 """
@@ -14,10 +14,14 @@ link = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 if kind == "adapter":
     for number, line in enumerate(sys.stdin):
         tag = [time.time(), number]
-        link.sendto(json.dumps({**json.loads(line), "tag": tag}).encode(), (os.environ["MESH_NODE"], 7000))
-        while (reply := json.loads(link.recv(65000)))["tag"] != tag:
-            pass
-        print(json.dumps(reply))
+        # With a bug such as "doubts-cas", it confirms no operation of that kind.
+        manner, _, name = bug.partition("-")
+        is_hit = name and f'"{name}"' in line
+        if not is_hit or manner != "refuses":
+            link.sendto(json.dumps({**json.loads(line), "tag": tag}).encode(), (os.environ["MESH_NODE"], 7000))
+            while (reply := json.loads(link.recv(65000)))["tag"] != tag:
+                pass
+        print(json.dumps({"type": "fail" if manner == "refuses" else "info", "error": bug} if is_hit else reply))
 
 state, entries, host = {}, {}, os.environ["MESH_HOST"]
 
@@ -57,6 +61,7 @@ def commit(name, entry):
     return apply(*entry)
 
 
+was_started = os.path.exists("log")
 log = open("log", "a+", buffering=1, errors="replace")
 os.fsync(log)
 os.fsync(os.open(".", os.O_RDONLY))
@@ -91,7 +96,8 @@ while True:
                 commit(name, entry)
         continue
     entry = [message["f"], message.get("key"), message["value"]]
-    if is_restart and (bug == "refuses" or bug == "read-only" and entry[0] != "read"):
+    is_read_only = is_restart and bug == "read-only" or was_started and bug == "fragile"
+    if is_restart and bug == "refuses" or is_read_only and entry[0] != "read":
         reply = {"type": "fail", "error": bug}
     else:
         result = apply(*entry) if entry[0] == "read" else commit(f"{host}.{len(entries)}", entry)

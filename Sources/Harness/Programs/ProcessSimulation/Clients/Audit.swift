@@ -13,7 +13,7 @@ struct Audit: Sendable {
         case finalReads
         /// Each kind of write is tried on each key; not earlier, because a write can hide a loss.
         case writes
-        /// No operation has ever succeeded, so the nodes start on empty disks, to show whether the faults are to blame.
+        /// The ``Audit/failedKind`` has never succeeded, so empty disks must show whether the faults are to blame.
         case freshStart
         case over
         /// One round of reads, after which the workloads continue.
@@ -31,6 +31,8 @@ struct Audit: Sendable {
         var acceptsRefusal: Bool = false
         /// Whether the client has acquired the lock, which it must then release.
         var hasAcquired: Bool = false
+        /// The kind of its latest operation, which may be one that precedes or follows the named one.
+        var lastKind: String?
         var lastError: String?
     }
 
@@ -46,7 +48,9 @@ struct Audit: Sendable {
     var hasSettled: Bool = true
     var hasFinalReads: Bool = false
     var hasTriedWrites: Bool = false
-    /// Whether an operation has succeeded in the stage ``Stage/freshStart``; `nil` before that stage.
+    /// The kind of operation at which the audit has given up.
+    var failedKind: String?
+    /// Whether that kind has succeeded in the stage ``Stage/freshStart``; `nil` before that stage.
     var servesAfresh: Bool?
     /// The reads of the present round.
     var observations: [ExpectedState.Observation] = []

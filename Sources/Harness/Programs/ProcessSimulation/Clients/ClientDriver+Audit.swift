@@ -53,6 +53,7 @@ extension ClientDriver {
             return nil
         }
         let operation = generator.make(goal.name, key: goal.key, client: index, bits)
+        clients[index].goals[0].lastKind = operation.kinds.first
         return .init(operation: operation, node: node, isAudit: true, isFinal: audit.stage == .finalReads)
     }
 
@@ -66,7 +67,7 @@ extension ClientDriver {
             }
             return noteFailure(reply.error ?? "the \(call.operation.function) was declined", of: index)
         }
-        guard audit?.servesAfresh == nil else {
+        if freshStartTime != nil, call.operation.kinds.first == audit?.failedKind {
             audit?.servesAfresh = true
             return
         }
@@ -89,7 +90,7 @@ extension ClientDriver {
         case .write, .cas, .add, .enqueue, .transfer: break
         }
         audit?.observations += seen.map { .init(key: $0, node: call.node, value: $1 ?? .null, context: context) }
-        audit?.lastProgress = context.time
+        if freshStartTime == nil { audit?.lastProgress = context.time }
         clients[index].failures = 0
         if isReached { clients[index].goals.removeFirst() }
     }
@@ -137,7 +138,7 @@ extension ClientDriver {
     // MARK: Stages
 
     private mutating func endStage(at now: Instant) {
-        guard var audit, audit.stage != .over, !audit.isInterim else { return }
+        guard var audit, audit.stage != .over, audit.stage != .freshStart, !audit.isInterim else { return }
         let firstReads: Audit.Stage = settlingLimit == nil ? .finalReads : .settling
         audit.lastProgress = now
         switch audit.stage {
@@ -234,11 +235,15 @@ extension ClientDriver {
         audit?.request.isFailureExcused = excused.count * 2 >= reachable.count
         let error: String = goal.lastError ?? "it was not tried"
         audit?.request.failure = "the audit could not \(goal.name) \(place): \(error.prefix(200))\(hint)"
+        audit?.failedKind = goal.lastKind ?? goal.name.text
         audit?.request.isOver = true
         audit?.stage = .over
     }
 
     // MARK: Verdict
+
+    /// Whether the audit has failed in a way that breaks an expectation.
+    var blamesSystem: Bool { audit?.request.failure != nil && openReason == nil }
 
     /// Why a run that ends now cannot hold.
     var openReason: String? {
@@ -247,16 +252,17 @@ extension ClientDriver {
         guard var failure = audit.request.failure else { return audit.emptyReason }
         if !hasSucceeded, failure.lowercased().contains("refused") { failure += "; does the server listen on 0.0.0.0?" }
         if audit.request.isFailureExcused { return failure }
-        // Without any success, the mistake may be in the adapter or in the line "ready" rather than in the system.
-        let isSetUpRightly: Bool = audit.servesAfresh ?? hasSucceeded
-        return audit.request.isExpectedToFinish && isSetUpRightly ? nil : failure
+        guard let kind = unconfirmedKind, audit.servesAfresh != true else {
+            return audit.request.isExpectedToFinish ? nil : failure
+        }
+        return failure + "; no \(kind) has ever succeeded, so check the adapter and the scenario"
     }
 
     /// Combines the check of the history with what only the audit knows.
     func review(_ result: CheckResult, of property: Property) -> CheckResult {
         if case .broken(var violation) = result {
             // Without final reads, these checkers take the last read for one, although it may just be stale.
-            let needsFinalReads = settlingLimit != nil && ["lost", "wrong-sum"].contains(violation.site.label)
+            let needsFinalReads = settlingLimit != nil && ["lost", "wrong-sum"].contains(violation.site.anomaly)
             if needsFinalReads, let intact = audit?.discrepancy?.intact, let settlingLimit {
                 let text =
                     "has every write of \(ClientOperation.name(ofKey: intact.key)), "

@@ -2,13 +2,18 @@ import MeshCore
 import Scenarios
 
 /// Tells a cluster that the faults have killed before its first success from a wrong adapter or line `ready`.
+///
+/// The system is blamed for a kind of operation only if the adapter has confirmed one, in the run or on empty disks.
 extension ClientDriver {
+    /// The kind of operation at which the audit has given up, if none has succeeded in the run.
+    var unconfirmedKind: String? { audit?.failedKind.flatMap { confirmedKinds.contains($0) ? nil : $0 } }
+
     var freshStartTime: Instant? { audit?.servesAfresh == nil ? nil : audit?.lastProgress }
 
-    /// Continues an audit that has just failed without any success, and returns whether the nodes must start afresh.
+    /// Continues an audit that has just failed at such a kind, and returns whether the nodes must start afresh.
     mutating func beginFreshStart(at now: Instant) -> Bool {
         guard var audit, audit.request.failure != nil, audit.request.isExpectedToFinish, audit.servesAfresh == nil,
-            !audit.request.isFailureExcused, !hasSucceeded
+            !audit.request.isFailureExcused, unconfirmedKind != nil
         else { return false }
         (audit.stage, audit.lastProgress, audit.servesAfresh, audit.request.isOver) = (.freshStart, now, false, false)
         self.audit = audit
@@ -18,9 +23,10 @@ extension ClientDriver {
 
     mutating func endFreshStartIfOver(at now: Instant) {
         guard var audit, audit.servesAfresh == true || now >= audit.lastProgress + audit.request.limit else { return }
-        if audit.servesAfresh == true {
+        if audit.servesAfresh == true, let kind = unconfirmedKind {
+            let what: String = hasSucceeded ? " \"\(kind)\"" : ""
             audit.request.failure = audit.request.failure.map {
-                "the cluster has never served, although it does on empty disks; \($0)"
+                "the cluster has never served\(what), although it does on empty disks; \($0)"
             }
         }
         (audit.stage, audit.request.isOver) = (.over, true)

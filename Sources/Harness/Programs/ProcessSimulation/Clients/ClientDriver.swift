@@ -15,7 +15,10 @@ struct ClientDriver: Sendable {
     let random: Random
     /// The successful writes, from which the audit tells the nodes that accept writes from the standbys.
     var writeLedger: ServiceLedger = ServiceLedger()
-    private(set) var hasSucceeded: Bool = false
+    /// The kinds of operation that have succeeded, except in a fresh start.
+    private(set) var confirmedKinds: [String] = []
+
+    var hasSucceeded: Bool { !confirmedKinds.isEmpty }
 
     /// Returns `nil` if no workload has an adapter.
     init?(_ scenario: Scenario, _ random: Random) {
@@ -66,7 +69,9 @@ struct ClientDriver: Sendable {
     /// Ends the call of a client, and sets the time of its next one.
     mutating func endCall(of index: Int, with reply: AdapterReply, _ context: EventContext) {
         guard let call = clients[index].call.take() else { return }
-        if reply.outcome == .ok { hasSucceeded = true }
+        for kind in call.operation.kinds where reply.outcome == .ok && freshStartTime == nil {
+            confirmedKinds.insertInOrder(kind)
+        }
         if reply.outcome == .info { clients[index].process += 1 }
         if reply.outcome == .ok, call.operation.isWrite {
             let write = ServiceLedger.Request(

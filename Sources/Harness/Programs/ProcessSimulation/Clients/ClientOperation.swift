@@ -38,6 +38,12 @@ enum ClientOperation: Equatable, Sendable {
         }
     }
 
+    /// What it asks for; an adapter can be wrong about one kind alone.
+    var kinds: [String] {
+        guard case .transaction(let steps) = self else { return [function] }
+        return steps.map { $0.element == nil ? "read" : "append" }
+    }
+
     var key: Int? {
         switch self {
         case .read(let key), .write(let key, _), .cas(let key, _, _), .add(let key, _), .enqueue(let key, _),

@@ -22,7 +22,9 @@ extension HostEffects {
         }
         observers.cluster.scheduleClient(index)
         needsFreshStart = observers.cluster.beginFreshStart(at: now)
-        if let audit = observers.cluster.driver?.audit, !audit.isInterim { observers.hostReport.audit = audit.request }
+        guard var audit = observers.cluster.driver?.audit, !audit.isInterim else { return }
+        if let hang = observers.cluster.hang { audit.request.failure? += "; \(hang)" }
+        observers.hostReport.audit = audit.request
     }
 
     mutating func takeReply(_ line: [UInt8], _ observers: inout ProcessObservers) {
@@ -64,6 +66,8 @@ extension HostEffects {
 
     /// Treats a line as if the client had printed it.
     private mutating func record(_ line: [UInt8], _ observers: inout ProcessObservers) {
+        // After a fresh start, every earlier write would look lost.
+        guard observers.cluster.driver?.freshStartTime == nil else { return }
         observers.cluster.history.beginWrite()
         take(line: line, Host.adapterNumber, .output, &observers)
     }

@@ -77,6 +77,10 @@ struct HostEffects {
         case .threads(.loops(let slices)) where context.node != NodeID(0):
             HostWarnings.printOnce(
                 "mesh: a loop costs the spin limit; to save that time, add: at 0s preempt \"\(slices.text)\" on all")
+        case .threads(.hangs(let title)):
+            let text: String = "\(title) is in an endless loop"
+            guard context.node != NodeID(0) else { return abort(text, &observers) }
+            observers.cluster.hang = observers.cluster.hang ?? "on \(name) at \(context.time), \(text)"
         case .opens(let path, _, _): if observers.hasTrace { observers.cluster.inputs.insert(path) }
         case .needsInput, .killed, .corrupted, .threads: break
         }

@@ -60,6 +60,7 @@ extension Tracer {
         let isDue: Bool =
             hasCompany && (watch.isOverLimit || watch.isOverdue || elapsed >= watch.nextProbe)
             || mayInterrupt && settings.takesSamples
+            || mayInterrupt && outlivesHangs && elapsed >= max(watch.nextProbe, Self.computation.length)
         // A call that blocks for real would start again after each look, and never reach the limit.
         return isDue && Self.activity(of: thread).isRunning
     }
@@ -69,6 +70,9 @@ extension Tracer {
         thread.process.threads.count > 1 || nextDeadline != nil
             || queues.unblocked.contains { $0 !== thread && canRun($0) }
     }
+
+    /// Whether a round that nothing can end blocks its thread too, because a scenario must show what the clients see.
+    private var outlivesHangs: Bool { settings.hasDisk }
 
     /// Whether something else was due if the computation had taken virtual time.
     ///
@@ -108,9 +112,11 @@ extension Tracer {
         if watch.isOverLimit { return beginSlices(of: thread) }
         if watch.isOverdue { reportComputation(of: thread) }
         let elapsed: Int = Self.realTime - (watch.start ?? .max)
-        guard elapsed >= watch.nextProbe, mayBeReleased(thread) else { return .refused }
+        let hasCompany: Bool = mayBeReleased(thread)
+        guard elapsed >= watch.nextProbe, hasCompany || outlivesHangs else { return .refused }
         (watch.nextProbe, watch.probeCount) = (elapsed * 4, watch.probeCount + 1)
-        return blockIfIdle(thread, limit: watch.probeCount == 1 ? Self.longestRounds.first : Self.longestRounds.later)
+        let isFirst: Bool = hasCompany && watch.probeCount == 1
+        return blockIfIdle(thread, limit: isFirst ? Self.longestRounds.first : Self.longestRounds.later)
     }
 
     private func reportComputation(of thread: TracedThread) {
@@ -155,6 +161,7 @@ extension Tracer {
 
     private func block(_ thread: TracedThread, in round: [UInt64]) {
         (thread.call, thread.idleRound, thread.wait) = (PendingCall(number: nil), round, .memory)
+        if !mayBeReleased(thread) { events.append(.threads(.hangs(title: thread.title))) }
     }
 
     /// Lets a thread that has blocked in a loop make one more round; with `done`, it has blocked again.
@@ -163,7 +170,7 @@ extension Tracer {
         thread.idleRound = []
         let result: StepResult = follow(round, in: thread)
         guard result == .done else { return result }
-        guard thread.registerDigest == round.first, mayBeReleased(thread) else { return .refused }
+        guard thread.registerDigest == round.first, mayBeReleased(thread) || outlivesHangs else { return .refused }
         block(thread, in: round)
         return .done
     }

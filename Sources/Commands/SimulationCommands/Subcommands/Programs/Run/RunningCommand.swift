@@ -75,7 +75,7 @@ struct RunningCommand {
             let time: String = Self.text(of: request.time)
             guard !isCertain else { return end(.failure, "at \(time), some threads wait for each other forever") }
             return end(.unknown, "unknown: at \(time), only timers have run for over 10min; --until waits longer")
-        case .described, .dumps: break
+        case .described, .dumps, .hangs: break
         }
         return false
     }
