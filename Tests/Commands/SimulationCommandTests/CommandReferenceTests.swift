@@ -8,17 +8,29 @@ struct CommandReferenceTests {
     /// A heading of `mesh help --all` and the commands below it.
     private struct Group {
         var title: String
-        var commands: [(name: String, summary: String)] = []
+        var commands: [String] = []
     }
 
     /// Separates the introduction, which is edited in the page, from the generated part.
     private static let marker =
         "<!-- Generated from here on: MESH_WRITE_REFERENCE=1 scripts/test --suite CommandReferenceTests -->\n"
 
-    private static func help(_ command: [String]) throws -> String {
-        let result = try MeshCommand.run(command + ["--help"])
+    /// The lines about exit statuses that add nothing to the table in the introduction.
+    private static let sharedStatuses = [
+        "  2    invalid arguments", "  2    invalid arguments or files", "  130  interrupted by Ctrl-C",
+        "  130  stopped by Ctrl-C",
+    ]
+
+    /// The paragraphs of a command's help, without those that the manual has elsewhere.
+    private static func help(_ command: String) throws -> String {
+        let result = try MeshCommand.run(command, "--help")
         try #require(result.status == 0, "\(command): \(result.error)")
-        return result.output.trimmingCharacters(in: .newlines)
+        return result.output.trimmingCharacters(in: .newlines).components(separatedBy: "\n\n")
+            .filter { !$0.hasPrefix("Examples:") }
+            .map { command == "node" && $0.hasPrefix("Options:") ? "Options: see docs/reference/settings.md" : $0 }
+            .map { $0.components(separatedBy: "\n").filter { !sharedStatuses.contains($0) }.joined(separator: "\n") }
+            .filter { $0 != "Exit status:" }
+            .joined(separator: "\n\n")
     }
 
     private static func groups() throws -> [Group] {
@@ -26,8 +38,8 @@ struct CommandReferenceTests {
         for line in try MeshCommand.run("help", "--all").output.split(separator: "\n") {
             if let match = line.wholeMatch(of: /(\S.*):/) {
                 groups.append(Group(title: String(match.1)))
-            } else if let match = line.wholeMatch(of: /\ {2}(\S+) +(.+)/), let last = groups.indices.last {
-                groups[last].commands.append((String(match.1), String(match.2)))
+            } else if let match = line.wholeMatch(of: /\ {2}(\S+) +.+/), let last = groups.indices.last {
+                groups[last].commands.append(String(match.1))
             }
         }
         return groups
@@ -35,11 +47,9 @@ struct CommandReferenceTests {
 
     private static func section(for group: Group) throws -> String {
         var text = "\n## \(group.title)\n\n"
-        for (name, summary) in group.commands {
-            text += "- [`mesh \(name)`](#mesh-\(name)): \(summary)\n"
-        }
-        for (name, _) in group.commands {
-            text += "\n### mesh \(name)\n\n```text\n\(try help([name]))\n```\n"
+        text += group.commands.map { "[`\($0)`](#mesh-\($0))" }.joined(separator: ", ") + "\n"
+        for name in group.commands {
+            text += "\n### mesh \(name)\n\n```text\n\(try help(name))\n```\n"
         }
         return text
     }
