@@ -15,11 +15,8 @@ struct CommandReferenceTests {
     private static let marker =
         "<!-- Generated from here on: MESH_WRITE_REFERENCE=1 scripts/test --suite CommandReferenceTests -->\n"
 
-    /// The lines about exit statuses that add nothing to the table in the introduction.
-    private static let sharedStatuses = [
-        "  2    invalid arguments", "  2    invalid arguments or files", "  130  interrupted by Ctrl-C",
-        "  130  stopped by Ctrl-C",
-    ]
+    /// The exit statuses that mean the same for all commands, which the introduction explains.
+    private static let sharedStatuses = ["  0    ", "  2    ", "  130  "]
 
     /// The paragraphs of a command's help, without those that the manual has elsewhere.
     private static func help(_ command: String) throws -> String {
@@ -28,7 +25,8 @@ struct CommandReferenceTests {
         return result.output.trimmingCharacters(in: .newlines).components(separatedBy: "\n\n")
             .filter { !$0.hasPrefix("Examples:") }
             .map { command == "node" && $0.hasPrefix("Options:") ? "Options: see docs/reference/settings.md" : $0 }
-            .map { $0.components(separatedBy: "\n").filter { !sharedStatuses.contains($0) }.joined(separator: "\n") }
+            .map { $0.split(separator: "\n").filter { !sharedStatuses.contains(where: $0.hasPrefix) } }
+            .map { $0.joined(separator: "\n") }
             .filter { $0 != "Exit status:" }
             .joined(separator: "\n\n")
     }
