@@ -77,8 +77,7 @@ struct HostEffects {
         case .threads(.loops(let slices)) where context.node != NodeID(0):
             HostWarnings.printOnce(
                 "mesh: a loop costs the spin limit; to save that time, add: at 0s preempt \"\(slices.text)\" on all")
-        case .threads(.hangs(let title)):
-            let text: String = "\(title) is in an endless loop"
+        case .threads(.hangs(let text)):
             guard context.node != NodeID(0) else { return abort(text, &observers) }
             observers.cluster.hang = observers.cluster.hang ?? "on \(name) at \(context.time), \(text)"
         case .opens(let path, _, _): if observers.hasTrace { observers.cluster.inputs.insert(path) }

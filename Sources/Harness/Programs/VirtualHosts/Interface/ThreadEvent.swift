@@ -8,8 +8,8 @@ package enum ThreadEvent: Sendable {
     case loops(Preemption)
     /// A thread has computed for long while others could have run; this preemption would have let them.
     case computes(Preemption)
-    /// A thread of a scenario repeats a round that changes nothing, and nothing else on its host can end that.
-    case hangs(title: String)
+    /// A thread of a scenario is in a loop that nothing else on its host can end, as the text says.
+    case hangs(String)
     case sample(CodeSample)
     /// Nothing but timers has run for long; it is certain to stay so if some threads wait for each other.
     case stalled(isCertain: Bool)
@@ -75,7 +75,7 @@ extension ThreadEvent: WireCodable {
             writer.byte(4)
             report.encode(into: &writer)
         case .dumps(let process): writer.tag(5, process)
-        case .hangs(let title): writer.tag(7, text: title)
+        case .hangs(let text): writer.tag(7, text: text)
         case .computes(let preemption):
             writer.byte(6)
             preemption.encode(into: &writer)
@@ -95,7 +95,7 @@ extension ThreadEvent: WireCodable {
         case 3: self = .stalled(isCertain: try reader.integer() == 1)
         case 4: self = .described(try ThreadReport(from: &reader))
         case 5: self = .dumps(process: try reader.integer())
-        case 7: self = .hangs(title: try reader.text())
+        case 7: self = .hangs(try reader.text())
         case _: self = .computes(try Preemption(from: &reader))
         }
     }

@@ -50,17 +50,18 @@ extension Tracer {
             if used >= settings.spinLimit * Time.second {
                 // On a busy machine the timer also fires while the tracer steps through a loop, which must go on.
                 let hasTime: Bool = mayInterrupt && !watch.isOverLimit || used < 2 * settings.spinLimit * Time.second
-                guard isRunning, mayBeReleased(thread), hasTime else {
+                guard isRunning, mayBeReleased(thread) || outlivesHangs, hasTime else {
                     giveUp(thread, isRunning: isRunning)
                     return false
                 }
                 if mayInterrupt { watch.isOverLimit = true }
             }
         }
+        let nextLoneProbe: Int = max(watch.nextProbe, Self.computation.length)
         let isDue: Bool =
             hasCompany && (watch.isOverLimit || watch.isOverdue || elapsed >= watch.nextProbe)
             || mayInterrupt && settings.takesSamples
-            || mayInterrupt && outlivesHangs && elapsed >= max(watch.nextProbe, Self.computation.length)
+            || mayInterrupt && outlivesHangs && (watch.isOverLimit || elapsed >= nextLoneProbe)
         // A call that blocks for real would start again after each look, and never reach the limit.
         return isDue && Self.activity(of: thread).isRunning
     }
@@ -71,7 +72,7 @@ extension Tracer {
             || queues.unblocked.contains { $0 !== thread && canRun($0) }
     }
 
-    /// Whether a round that nothing can end blocks its thread too, because a scenario must show what the clients see.
+    /// Whether the host runs on beside a loop that nothing can end, because a scenario must show what the clients see.
     private var outlivesHangs: Bool { settings.hasDisk }
 
     /// Whether something else was due if the computation had taken virtual time.
@@ -100,13 +101,25 @@ extension Tracer {
     }
 
     private func giveUp(_ thread: TracedThread, isRunning: Bool) {
-        let activity: String = isRunning ? "ran without a system call" : "was blocked in a call that is not simulated"
-        fail("thread \(thread.id) of \(thread.process.name) \(activity) for \(settings.spinLimit)s of real time")
+        fail(overrun(of: thread, isRunning: isRunning))
         thread.isAlive = false
+    }
+
+    private func overrun(of thread: TracedThread, isRunning: Bool) -> String {
+        // Calls such as `access` pass the filter, so a loop of them looks the same.
+        let activity: String =
+            isRunning ? "ran without a system call that is simulated" : "was blocked in a call that is not simulated"
+        return "thread \(thread.id) of \(thread.process.name) \(activity) for \(settings.spinLimit)s of real time"
     }
 
     /// Looks at a thread that ``watchRunning(_:mayInterrupt:)`` has stopped; with `done`, its turn is over.
     func examine(_ thread: TracedThread) -> StepResult {
+        if watch.isOverLimit, !mayBeReleased(thread) {
+            // It never runs again, so it does not matter where real time has found it.
+            thread.lateUntil = Time.never
+            events.append(.threads(.hangs(overrun(of: thread, isRunning: true) + ", the spin-limit")))
+            return .done
+        }
         guard !thread.isInCall, !thread.isReadingClock else { return .refused }
         if settings.takesSamples { sampleRunning(thread) }
         if watch.isOverLimit { return beginSlices(of: thread) }
@@ -161,7 +174,7 @@ extension Tracer {
 
     private func block(_ thread: TracedThread, in round: [UInt64]) {
         (thread.call, thread.idleRound, thread.wait) = (PendingCall(number: nil), round, .memory)
-        if !mayBeReleased(thread) { events.append(.threads(.hangs(title: thread.title))) }
+        if !mayBeReleased(thread) { events.append(.threads(.hangs("\(thread.title) is in an endless loop"))) }
     }
 
     /// Lets a thread that has blocked in a loop make one more round; with `done`, it has blocked again.
