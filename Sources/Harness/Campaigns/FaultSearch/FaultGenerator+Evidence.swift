@@ -18,7 +18,8 @@ extension FaultGenerator {
                 UntestedLine(
                     location: location, text: text,
                     reason: isPossible
-                        ? "no run had such a fault that hit anything" : "this scenario has nothing for it to hit",
+                        ? "no decided run had such a fault that hit anything"
+                        : "this scenario has nothing for it to hit",
                     advice: isPossible
                         ? "run more seeds, or check its pattern and its nodes" : "remove it, or add nodes or clients",
                     index: index))

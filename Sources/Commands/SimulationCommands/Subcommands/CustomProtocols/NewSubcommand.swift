@@ -148,7 +148,7 @@ struct PackageName {
         let isPlain = word.utf8.allSatisfy { (97...122).contains($0) || (48...57).contains($0) || $0 == 45 }
         guard isPlain, parts.allSatisfy({ !$0.isEmpty }), word.first?.isLetter == true, word.count <= 40 else {
             throw UsageError(
-                "\"\(word)\" is not a valid protocol name",
+                "\"\(word)\" is not a valid \(isSwift ? "protocol" : "folder") name",
                 hint: "use at most 40 lower-case letters, digits and hyphens, such as two-phase-commit")
         }
         guard isSwift else { return }

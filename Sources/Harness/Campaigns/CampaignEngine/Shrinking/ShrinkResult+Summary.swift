@@ -30,7 +30,11 @@ extension ShrinkResult {
         }
         if scenario.end < original.end { reductions.append("\(original.end) -> \(scenario.end) duration") }
         let limit = isMinimal ? "" : isOutOfTime ? ", out of time" : ", out of budget"
-        let effort = "(\(runs) \(runs == 1 ? "run" : "runs")\(limit))"
+        var effort = "(\(runs) \(runs == 1 ? "run" : "runs")\(limit))"
+        // A bug that needs no fault replaces any other with the same symptom.
+        if scenario.runsProcesses, original.hasTimelineFault, !scenario.hasTimelineFault {
+            effort += "; no fault is left, so this may be another bug: after your fix, replay the original too"
+        }
         if !reductions.isEmpty { return "shrunk \(reductions.joined(separator: ", ")) \(effort)" }
         return "\(isRewritten(from: original) ? "rewritten, but not shrunk" : "not shrunk") \(effort)"
     }
@@ -39,5 +43,11 @@ extension ShrinkResult {
         scenario.timeline != original.timeline || scenario.cluster != original.cluster
             || scenario.network != original.network || scenario.disk != original.disk
             || scenario.workloads != original.workloads || scenario.expectations != original.expectations
+    }
+}
+
+extension Scenario {
+    fileprivate var hasTimelineFault: Bool {
+        timeline.contains { if case .event(let event) = $0 { event.action.info.role == .fault } else { true } }
     }
 }

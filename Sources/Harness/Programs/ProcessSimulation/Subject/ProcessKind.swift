@@ -77,9 +77,14 @@ package struct ProcessKind: ProcessInspector {
         }
         if let reason = VirtualHost.unavailableReason { throw UsageError(reason) }
         for image in processes?.images ?? [] { _ = try ContainerImage.load(image.text.text) }
-        guard let record = RunEnvironment.record(in: file.folder),
-            case let differences = RunEnvironment.differences(from: record, for: file.scenario), !differences.isEmpty
-        else { return }
+        guard let record = RunEnvironment.record(in: file.folder) else { return }
+        // In a copy of a project, a bundle still names the original.
+        let here: String = FileManager.default.currentDirectoryPath
+        if let folder = processes?.files?.text, !(folder + "/").hasPrefix(here + "/") {
+            HostWarnings.printOnce("note: this bundle runs the files in \(folder), which its line \"files\" names")
+        }
+        let differences: [String] = RunEnvironment.differences(from: record, for: file.scenario)
+        guard !differences.isEmpty else { return }
         let headline = "warning: the run may differ from that of this bundle, because its environment does:"
         HostWarnings.printOnce(([headline] + differences).joined(separator: "\n  "))
     }
