@@ -152,6 +152,13 @@ class WorkloadTests(StoreTest):
                 self.store(kind, fault=fault, expect=RECOVERS, adapter=f"{STORE} adapter {manner}-{name}")
                 self.assertIn(f"no {name} has ever succeeded", self.replay(3))
 
+    def test_the_store_is_not_blamed_for_an_adapter_that_takes_a_missing_value_for_an_error(self):
+        kinds = {"register": "keys 60", "set": "keys 60", "counter": "keys 60", "queue": "", "list-append": "keys 200"}
+        for (kind, keys), fault in zip(kinds.items(), itertools.cycle(["", "at 2s crash n1 for 1s"])):
+            with self.subTest(kind=kind, fault=fault):
+                self.store(kind, settings=keys, fault=fault, expect=RECOVERS, adapter=f"{STORE} adapter doubts-empty")
+                self.assertIn("no read of an empty key has ever succeeded", self.replay(3))
+
     def test_such_an_adapter_hides_no_lost_write(self):
         fault = "at 5s crash n1 losing unsynced"
         self.store("register", "unsynced", 1, "", "until 4s", fault, RECOVERS, f"{STORE} adapter refuses-cas")
@@ -253,24 +260,26 @@ class AuditTests(StoreTest):
         self.assertIn("the audit could not add k0: read-only", self.replay(1))
 
     def test_a_node_that_hangs_after_a_fault_has_not_recovered_with_or_without_a_second_thread(self):
-        loops = ["while is_restart: pass", "while is_restart and len(entries) > len(host) - 9: continue"]
-        for loop, threads in itertools.product(loops, [0, 1]):
+        endless = ["while is_restart: pass", "while is_restart and len(entries) > len(host) - 9: continue"]
+        busy = ["while is_restart: is_restart += 1", "while is_restart: os.access('lock', os.F_OK)"]
+        for loop, threads in [*itertools.product(endless, [0, 1]), *itertools.product(busy, [0])]:
             with self.subTest(loop=loop, threads=threads):
-                self.store("set", fault="at 3s crash n1 for 1s", expect=RECOVERS)
+                limit = "spin-limit 1s" if loop in busy else ""
+                self.store("set", cluster=limit, fault="at 3s crash n1 for 1s", expect=RECOVERS)
                 start = "import _thread\n" + "_thread.start_new_thread(time.sleep, (1e6,))\n" * threads
                 source = (self.folder / "store.py").read_text()
                 self.write("store.py", source.replace('print("listening")', f'print("listening")\n{start}{loop}'))
                 text = self.replay(1)
                 self.assertIn("the audit could not read k0", text)
-                self.assertTrue(threads or "is in an endless loop" in text, text)
+                self.assertTrue(threads or ("spin-limit" if limit else "is in an endless loop") in text, text)
 
     def test_a_replay_can_stop_at_any_moment_of_the_audit(self):
         self.store("set", "refuses", fault="at 3s crash n1 for 1s", expect=RECOVERS)
         choose = random.Random(1)
         # The audit begins at 6 s, and tries for 30 s.
-        for milliseconds in [choose.randrange(6001, 6100), *(choose.randrange(6100, 35_000) for _ in range(3))]:
+        for milliseconds in [6000, choose.randrange(6001, 6100), *choose.sample(range(6100, 35_000), 2)]:
             with self.subTest(milliseconds):
-                text = self.mesh("replay", "test.mesh", "--seed", 1, "--until", f"{milliseconds}ms", "--output", status=3)
+                text = self.mesh("replay", "test.mesh", "--until", f"{milliseconds}ms", "--output", status=3)
                 self.assertIn(f"cut short at {milliseconds / 1000:g}s", text)
                 self.assertLessEqual(max(map(float, re.findall(r"^([\d.]+)s ", text, re.M))), milliseconds / 1000)
         self.assertIn("could not read", self.mesh("replay", "test.mesh", "--seed", 1, "--until", "1h", status=1))

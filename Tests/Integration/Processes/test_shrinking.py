@@ -106,10 +106,9 @@ class ShrinkingTests(MeshTest):
             for pair in itertools.permutations(anomalies, 2):
                 with self.subTest(pair):
                     for key, name in enumerate(pair):
-                        lines = [
-                            json.dumps({"process": process, "type": kind, "f": f, "value": value}).replace('"K"', str(key))
-                            for process, kind, f, value in anomalies[name]
-                        ]
+                        fields = ("process", "type", "f", "value")
+                        events = [dict(zip(fields, event, strict=True)) for event in anomalies[name]]
+                        lines = [json.dumps(event).replace('"K"', str(key)) for event in events]
                         self.write(f"{key}.sh", "".join(f"echo '{line}'; sleep 0.01\n" for line in lines))
                     # The second anomaly replaces the first if the node has never crashed.
                     script = "echo >> starts; sleep 3; sh $MESH_FILES/$(($(wc -l < starts) % 2)).sh"
@@ -118,6 +117,34 @@ class ShrinkingTests(MeshTest):
                     self.write("test.mesh", text + f'workload process "true" model {model}\n')
                     self.assertIn(pair[0], self.mesh("replay", "test.mesh", status=1))
                     self.assertIn(pair[0], self.replay(self.shrink(12), status=1))
+
+    def test_a_failed_audit_keeps_its_error_or_else_the_loss_of_all_faults_is_reported(self):
+        source = (HERE / "programs/store.py").read_text()
+        self.write(
+            "test.mesh",
+            'scenario "Test"\nformat 2\nduration 3s\n'
+            'cluster nodes 1 run process "python3 -S $MESH_FILES/store.py set"\n'
+            'workload set adapter "python3 -S $MESH_FILES/store.py adapter" from 200ms\n'
+            "timeline at 1s crash n1 for 100ms\nexpect\nalways process-history\nalways cluster-recovers\n",
+        )
+        # The store refuses everything after two seconds, with or without a crash.
+        source = source.replace('is_restart and bug == "refuses"', "time.time() > 1.6e9 + 2")
+        for error, needs_fault in [('"restarted" if was_started else "tired"', True), ('"tired"', False)]:
+            with self.subTest(error):
+                self.write("store.py", source.replace('"fail", "error": bug}\n', f'"fail", "error": {error}}}\n'))
+                text = self.mesh("shrink", "test.mesh", "--budget", 8, "-o", "small.mesh")
+                self.assertEqual("crash n1" in (self.folder / "small.mesh").read_text(), needs_fault)
+                self.assertEqual("no fault is left" not in text, needs_fault, text)
+
+    def test_a_bundle_in_a_copy_of_a_project_says_whose_files_it_runs(self):
+        self.shell("exit 1", ["at 1s pause n1 for 1s"])
+        self.mesh("fuzz", "test.mesh", "--seeds", "1+1", "--shrink-budget", 0, "--out", "out", status=1)
+        scenario = next(self.folder.glob("out/*/scenario.mesh")).relative_to(self.folder)
+        self.assertNotIn("runs the files", self.mesh("replay", scenario, status=1))
+        original = self.folder
+        self.setUp()
+        shutil.copytree(original, self.folder, dirs_exist_ok=True)
+        self.assertIn(f"runs the files in {original.resolve()}", self.mesh("replay", scenario, status=1))
 
     def test_a_command_stays_if_the_failed_one_relies_on_it(self):
         self.shell("rm -f a", ['at 1s run "touch a" on n1', "at 2s crash n1 for 1s", 'at 5s run "cat a" on n1'])

@@ -12,6 +12,8 @@ package struct AuditRequest: Sendable {
     package var isOver: Bool = false
     /// Why it could not finish.
     package var failure: String?
+    /// The last error before that, which shrinking preserves.
+    package var error: Bytes = ""
     /// Whether so many nodes had damaged disks that a correct system need not serve.
     package var isFailureExcused: Bool = false
 
@@ -39,8 +41,9 @@ extension BasicRun {
             recovery?.deadline = simulation.now + phase.limit
             return agenda.add(.convergenceCheck, at: simulation.now + RecoveryPhase.shortestInterval)
         }
+        let label: Bytes = Bytes(Array("audit ".utf8) + audit.error.storage)
         let result: CheckResult =
-            audit.failure.map { audit.isFailureExcused ? .unknown($0) : .broken(recoveryViolation($0, label: "audit")) }
+            audit.failure.map { audit.isFailureExcused ? .unknown($0) : .broken(recoveryViolation($0, label: label)) }
             ?? .holds
         recovery?.convergence = result
         recovery?.deadline = simulation.now

@@ -9,6 +9,13 @@ import os
 import sys
 import time
 
+
+def finds_nothing(request, result):
+    if request["f"] == "txn":
+        return any(step[2] == [] for step in result)
+    return request["f"] in ("read", "dequeue") and not result
+
+
 kind, bug = (sys.argv + [""])[1:3]
 link = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 if kind == "adapter":
@@ -21,6 +28,7 @@ if kind == "adapter":
             link.sendto(json.dumps({**json.loads(line), "tag": tag}).encode(), (os.environ["MESH_NODE"], 7000))
             while (reply := json.loads(link.recv(65000)))["tag"] != tag:
                 pass
+        is_hit = is_hit or name == "empty" and finds_nothing(json.loads(line), reply["value"])
         print(json.dumps({"type": "fail" if manner == "refuses" else "info", "error": bug} if is_hit else reply))
 
 state, entries, host = {}, {}, os.environ["MESH_HOST"]

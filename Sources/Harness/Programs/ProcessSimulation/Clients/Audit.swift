@@ -13,7 +13,7 @@ struct Audit: Sendable {
         case finalReads
         /// Each kind of write is tried on each key; not earlier, because a write can hide a loss.
         case writes
-        /// The ``Audit/failedKind`` has never succeeded, so empty disks must show whether the faults are to blame.
+        /// A kind of operation has never succeeded, so empty disks must show whether the faults are to blame.
         case freshStart
         case over
         /// One round of reads, after which the workloads continue.
@@ -31,8 +31,8 @@ struct Audit: Sendable {
         var acceptsRefusal: Bool = false
         /// Whether the client has acquired the lock, which it must then release.
         var hasAcquired: Bool = false
-        /// The kind of its latest operation, which may be one that precedes or follows the named one.
-        var lastKind: String?
+        /// The kinds of its latest operation, which may be one that precedes or follows the named one.
+        var lastKinds: [String]?
         var lastError: String?
     }
 
@@ -48,9 +48,9 @@ struct Audit: Sendable {
     var hasSettled: Bool = true
     var hasFinalReads: Bool = false
     var hasTriedWrites: Bool = false
-    /// The kind of operation at which the audit has given up.
-    var failedKind: String?
-    /// Whether that kind has succeeded in the stage ``Stage/freshStart``; `nil` before that stage.
+    /// The kinds of the operation at which the audit has given up.
+    var failedKinds: [String] = []
+    /// Whether the one that had never succeeded has done so in ``Stage/freshStart``; `nil` before that stage.
     var servesAfresh: Bool?
     /// The reads of the present round.
     var observations: [ExpectedState.Observation] = []

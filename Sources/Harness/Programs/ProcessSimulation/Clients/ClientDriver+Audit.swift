@@ -53,7 +53,7 @@ extension ClientDriver {
             return nil
         }
         let operation = generator.make(goal.name, key: goal.key, client: index, bits)
-        clients[index].goals[0].lastKind = operation.kinds.first
+        clients[index].goals[0].lastKinds = operation.kinds(findsNothing: !expected.hasData(in: goal.key))
         return .init(operation: operation, node: node, isAudit: true, isFinal: audit.stage == .finalReads)
     }
 
@@ -67,7 +67,7 @@ extension ClientDriver {
             }
             return noteFailure(reply.error ?? "the \(call.operation.function) was declined", of: index)
         }
-        if freshStartTime != nil, call.operation.kinds.first == audit?.failedKind {
+        if freshStartTime != nil, call.operation.kinds(for: reply).contains(unconfirmedKind ?? "") {
             audit?.servesAfresh = true
             return
         }
@@ -235,7 +235,8 @@ extension ClientDriver {
         audit?.request.isFailureExcused = excused.count * 2 >= reachable.count
         let error: String = goal.lastError ?? "it was not tried"
         audit?.request.failure = "the audit could not \(goal.name) \(place): \(error.prefix(200))\(hint)"
-        audit?.failedKind = goal.lastKind ?? goal.name.text
+        audit?.request.error = Bytes(String(error.prefix(200)))
+        audit?.failedKinds = goal.lastKinds ?? [goal.name.text]
         audit?.request.isOver = true
         audit?.stage = .over
     }

@@ -6,7 +6,7 @@ import Scenarios
 /// The system is blamed for a kind of operation only if the adapter has confirmed one, in the run or on empty disks.
 extension ClientDriver {
     /// The kind of operation at which the audit has given up, if none has succeeded in the run.
-    var unconfirmedKind: String? { audit?.failedKind.flatMap { confirmedKinds.contains($0) ? nil : $0 } }
+    var unconfirmedKind: String? { audit?.failedKinds.first { !confirmedKinds.contains($0) } }
 
     var freshStartTime: Instant? { audit?.servesAfresh == nil ? nil : audit?.lastProgress }
 
@@ -23,7 +23,7 @@ extension ClientDriver {
 
     mutating func endFreshStartIfOver(at now: Instant) {
         guard var audit, audit.servesAfresh == true || now >= audit.lastProgress + audit.request.limit else { return }
-        if audit.servesAfresh == true, let kind = unconfirmedKind {
+        if audit.servesAfresh == true, let kind = unconfirmedKind, kind != ClientOperation.emptyRead {
             let what: String = hasSucceeded ? " \"\(kind)\"" : ""
             audit.request.failure = audit.request.failure.map {
                 "the cluster has never served\(what), although it does on empty disks; \($0)"

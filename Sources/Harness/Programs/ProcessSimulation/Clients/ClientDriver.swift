@@ -69,7 +69,7 @@ struct ClientDriver: Sendable {
     /// Ends the call of a client, and sets the time of its next one.
     mutating func endCall(of index: Int, with reply: AdapterReply, _ context: EventContext) {
         guard let call = clients[index].call.take() else { return }
-        for kind in call.operation.kinds where reply.outcome == .ok && freshStartTime == nil {
+        for kind in call.operation.kinds(for: reply) where reply.outcome == .ok && freshStartTime == nil {
             confirmedKinds.insertInOrder(kind)
         }
         if reply.outcome == .info { clients[index].process += 1 }

@@ -21,6 +21,8 @@ enum ClientOperation: Equatable, Sendable {
     case transfer(from: Int, to: Int, amount: Int)
     case transaction([Step])
 
+    static let emptyRead: String = "read of an empty key"
+
     static func name(ofKey key: Int) -> String { "k\(key)" }
 
     var function: String {
@@ -38,10 +40,19 @@ enum ClientOperation: Equatable, Sendable {
         }
     }
 
-    /// What it asks for; an adapter can be wrong about one kind alone.
-    var kinds: [String] {
-        guard case .transaction(let steps) = self else { return [function] }
-        return steps.map { $0.element == nil ? "read" : "append" }
+    /// What it asks for; an adapter can be wrong about one kind alone, and often takes a missing value for an error.
+    func kinds(findsNothing: Bool) -> [String] {
+        var kinds: [String] = [function]
+        if case .transaction(let steps) = self { kinds = steps.map { $0.element == nil ? "read" : "append" } }
+        if case .readBalances = self { return kinds }
+        return kinds + (findsNothing && !isWrite ? [Self.emptyRead] : [])
+    }
+
+    /// The kinds that a successful reply confirms.
+    func kinds(for reply: AdapterReply) -> [String] {
+        var value: JSON? = reply.result
+        if case .transaction = self { value = value?.array?.first?.array?.last }
+        return kinds(findsNothing: value?.array?.isEmpty ?? (value?.int ?? 0 == 0))
     }
 
     var key: Int? {

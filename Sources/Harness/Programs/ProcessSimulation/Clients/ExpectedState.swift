@@ -41,6 +41,11 @@ struct ExpectedState: Sendable {
 
     init(_ kind: Scenario.GeneratedWorkload) { self.kind = kind }
 
+    /// Whether a read of a key must find something.
+    func hasData(in key: Int) -> Bool {
+        keys[key].map { $0.elements.count > $0.indeterminateDequeues || $0.lowest > 0 } ?? false
+    }
+
     /// Whether a queue is to deliver an element, for the first time.
     func awaits(_ element: Int, from key: Int) -> Bool { keys[key]?.elements.contains(element) ?? false }
 
