@@ -11,6 +11,8 @@ enum LintRules {
         // Readability.
         .lineLength, .fileLength, .functionLength, .standardProtocolFiles, .noDefaultInStep, .documentation,
         .noTodoComments, .programMeansAsyncProgram,
+        // Input.
+        .oneReaderOfText,
         // Files other than Swift sources.
         .scenariosHaveDescription, .noMachinePaths, .noSiblingFolder, .noBrokenLinks, .namedPagesExist,
         .quotedMessagesExist,
@@ -61,7 +63,15 @@ enum LintRules {
             Exception(
                 rule: "no existentials", path: "Sources/Scenarios/Subject/Reflection.swift",
                 reason: "it compares the user's types, and does not exist in Embedded Swift"),
-        ] + injectedNondeterminism + timingInRuntime
+        ] + injectedNondeterminism + timingInRuntime + ownLineEnds
+
+    /// The files that look for line ends themselves.
+    private static let ownLineEnds: [Exception] = [
+        ("System/CommandSupport/Files/TypedLines", "it waits for a line feed before it passes the input to `TextFile`"),
+        ("Node/MeshRuntime/Backup/BackupReader", "a backup is binary, and a changed line end in its header is damage"),
+    ].map { name, reason in
+        Exception(rule: Rule.oneReaderOfText.name, path: "Sources/\(name).swift", reason: reason)
+    }
 
     /// The files of the runtime that keep time themselves.
     private static let timingInRuntime: [Exception] = [

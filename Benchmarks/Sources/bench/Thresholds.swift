@@ -21,7 +21,7 @@ struct Thresholds {
         guard let text = try? String(contentsOfFile: path, encoding: .utf8) else {
             throw ParseError(description: "cannot read the thresholds in \(path)")
         }
-        for (number, line) in text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
+        for (number, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
             let words = line.prefix { $0 != "#" }.split(separator: " ")
             if words.isEmpty { continue }
             guard words.count > 2, let limit = Double(words[1]), words[0] == "allocations" || words[0] == "speed"

@@ -139,7 +139,9 @@ struct HubOptions {
 
     /// Reads the first line of a file; a secret on the command line would be visible to every user.
     private static func secret(in path: String) throws(SocketError) -> Bytes {
-        let line = try System.contents(of: path).prefix { $0 != 10 && $0 != 13 }
+        let content = try System.contents(of: path)
+        let line: ArraySlice<UInt8>
+        do { line = try TextFile(content).lines.first ?? [] } catch { throw SocketError(error.message(in: path)) }
         guard line.count >= 16 else {
             throw SocketError("\(path) holds fewer than 16 characters; write it with \"openssl rand -hex 32\"")
         }

@@ -37,24 +37,14 @@ extension History {
     package init(
         parsing source: [UInt8], as syntax: Syntax?, progress: (Progress) -> Void = { _ in }
     ) throws(FormatError) {
-        let source = Self.utf8(source)
         if source.starts(with: [0x1f, 0x8b]) || source.prefix(64).contains(0) {
-            throw FormatError(line: 1, column: 1, message: "this is not a text file; unpack it if it is compressed")
+            let message = "this is not a text file in UTF-8; save it as UTF-8, or unpack it if it is compressed"
+            throw FormatError(line: 1, column: 1, message: message)
         }
         let syntax = syntax ?? Syntax(of: source)
         var reader = HistoryReader(source, isJSON: syntax == .json)
         if syntax == .log { try reader.readLog() } else { try reader.readMaps(progress) }
         self = reader.finish()
-    }
-
-    /// Converts UTF-16 with a byte order mark, which PowerShell writes.
-    private static func utf8(_ source: [UInt8]) -> [UInt8] {
-        guard source.starts(with: [0xff, 0xfe]) || source.starts(with: [0xfe, 0xff]) else { return source }
-        let high = source[0] == 0xff ? 1 : 0
-        let units = (1..<source.count / 2).map {
-            UInt16(source[2 * $0 + high]) << 8 | UInt16(source[2 * $0 + 1 - high])
-        }
-        return Array(String(decoding: units, as: UTF16.self).utf8)
     }
 }
 

@@ -1,9 +1,14 @@
+import MeshCore
+
 /// Recognizes the lines of Jepsen's text formats, in which events stand between error messages and other output.
 struct LogLine {
     private let bytes: ArraySlice<UInt8>
 
     /// The line from a position to its end.
-    init(_ source: [UInt8], from position: Int) { bytes = source[position...].prefix { $0 != 0x0a && $0 != 0x0d } }
+    init(_ source: [UInt8], from position: Int) {
+        var lines = TextFile.Lines(source[position...])
+        bytes = lines.next() ?? []
+    }
 
     /// Whether the line starts as those of a logger do: with a level or a date.
     var isFromLogger: Bool {
@@ -30,13 +35,7 @@ struct LogLine {
 
     /// Whether a file is the output of a logger with at least one event.
     static func hasLoggedEvent(_ source: [UInt8]) -> Bool {
-        var position = source.starts(with: [0xef, 0xbb, 0xbf]) ? 3 : 0
-        while position < source.count {
-            let line = LogLine(source, from: position)
-            if line.loggedEvent != nil { return true }
-            position = line.bytes.endIndex + 1
-        }
-        return false
+        TextFile.Lines(source).contains { LogLine(source, from: $0.startIndex).loggedEvent != nil }
     }
 
     /// A number and any keyword count too, so that a damaged event is an error instead of being skipped.

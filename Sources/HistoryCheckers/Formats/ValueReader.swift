@@ -28,9 +28,8 @@ struct ValueReader {
     private var stack: [Value] = []
 
     init(_ source: [UInt8], isJSON: Bool) {
-        self.source = source
+        self.source = TextFile.normalized(source)
         self.isJSON = isJSON
-        if source.starts(with: [0xef, 0xbb, 0xbf]) { (position, lineStart) = (3, 3) }
     }
 
     var mark: Mark { Mark(position: position, line: line, lineStart: lineStart) }
@@ -58,9 +57,9 @@ struct ValueReader {
             let byte = source[position]
             if byte == 0x20 || byte == 0x2c || byte == 0x09 {
                 position += 1
-            } else if byte == 0x0a || byte == 0x0d {
+            } else if byte == 0x0a {
                 position += 1
-                if byte == 0x0a || peek() != 0x0a { (line, lineStart) = (line + 1, position) }
+                (line, lineStart) = (line + 1, position)
             } else if byte == 0x3b && !isJSON {
                 skipRestOfLine()
             } else if byte == 0x23 && !isJSON && peek(1) == 0x5f {
@@ -78,7 +77,7 @@ struct ValueReader {
     }
 
     mutating func skipRestOfLine() {
-        while position < source.count, peek() != 0x0a, peek() != 0x0d { position += 1 }
+        while position < source.count, peek() != 0x0a { position += 1 }
     }
 
     /// Reads the next value, which is required.

@@ -54,6 +54,11 @@ extension Scenario {
 }
 
 extension Scenario.ParseError {
+    /// The error for a file that is not text.
+    package init(_ failure: TextFile.Failure) {
+        self.init(at: Scenario.Location(line: failure.line, column: failure.column), failure.message)
+    }
+
     /// Renders `file:line:column: error: message`, the source line, a caret and a suggestion.
     ///
     /// Characters that could confuse a terminal become `?`. A very long line is trimmed to the part around the error.
@@ -101,19 +106,10 @@ private struct Excerpt {
 
     /// Extracts a line by its one-based number.
     init(source: [UInt8], line: Int) {
-        let source = SourceText(source).bytes
-        var start = 0
-        var number = 1
-        while number < line, start < source.count {
-            if source[start] == 0x0a { number += 1 }
-            start += 1
-        }
-        var end = start
-        while end < source.count, source[end] != 0x0a { end += 1 }
-        if end > start, source[end - 1] == 0x0d { end -= 1 }
+        let text = TextFile.Lines(source).dropFirst(line - 1).first { _ in true } ?? []
         scalars = []
         skipped = 0
-        for scalar in String(decoding: source[start..<end], as: UTF8.self).unicodeScalars {
+        for scalar in String(decoding: text, as: UTF8.self).unicodeScalars {
             scalars.append(sanitized(scalar))
         }
     }

@@ -25,7 +25,7 @@ extension Scenario {
     /// - Complexity: O(size of the text).
     package static func completion(of text: [UInt8], knowing vocabulary: Vocabulary = .standard) -> Completion? {
         // Appending a letter guarantees a word token at the cursor, even if nothing has been typed yet.
-        var parser = Parser(SourceText(text + [0x78]), vocabulary: vocabulary)
+        var parser = Parser(TextFile.normalized(text + [0x78]), vocabulary: vocabulary)
         return parser.completion()
     }
 }
@@ -33,13 +33,12 @@ extension Scenario {
 extension Parser {
     fileprivate mutating func completion() -> Scenario.Completion? {
         scenario.format = declaredFormat
-        var start = 0
-        while let end = source[start...].firstIndex(of: 0x0a) {
+        let lines = Array(TextFile.Lines(source))
+        for text in lines.dropLast() {
             line += 1
-            readLine(from: start, to: end > start && source[end - 1] == 0x0d ? end - 1 : end)
-            start = end + 1
+            readLine(from: text.startIndex, to: text.endIndex)
         }
-        guard let cursor = readCursor(from: start) else { return nil }
+        guard let last = lines.last, let cursor = readCursor(from: last.startIndex) else { return nil }
         _ = tryLine()
         var found = (position == tokens.count - 1 ? expectedWords : []) + completions
         // An unindented line may always start a new section.

@@ -14,7 +14,10 @@ extension Scenario {
         guard source.count <= Parser.sizeLimit else {
             throw ParseFailure([ParseError(at: Location(line: 1, column: 1), "the file is larger than 1 MiB")])
         }
-        let text = SourceText(source)
+        let text: [UInt8]
+        do { text = try TextFile(source).bytes } catch {
+            throw ParseFailure([ParseError(error)])
+        }
         var parser = Parser(text, vocabulary: vocabulary)
         parser.readFile()
         let names = parser.inferredAliases
@@ -35,9 +38,6 @@ extension Scenario {
 struct Parser {
     /// The text of the file.
     let source: [UInt8]
-
-    /// The file's original encoding, or `nil` for UTF-8.
-    let encoding: SourceText.Encoding?
 
     /// The names the file may refer to.
     let vocabulary: Scenario.Vocabulary
@@ -98,9 +98,8 @@ struct Parser {
     var depth = 0
 
     /// Creates a parser for a file.
-    init(_ text: SourceText, vocabulary: Scenario.Vocabulary) {
-        self.source = text.bytes
-        self.encoding = text.encoding
+    init(_ source: [UInt8], vocabulary: Scenario.Vocabulary) {
+        self.source = source
         self.vocabulary = vocabulary.extended(from: source)
     }
 
@@ -111,19 +110,11 @@ struct Parser {
     static var lineLimit: Int { 8_192 }
 
     mutating func readFile() {
-        if let location = firstInvalidUTF8(in: source) {
-            errors.append(Scenario.ParseError(at: location, "the file is not UTF-8 text"))
-            return
-        }
-        warnAboutEncoding()
         scenario.format = declaredFormat
-        var start = 0
-        while start < source.count, errors.count < Scenario.ParseFailure.limit {
-            var end = start
-            while end < source.count, source[end] != 0x0a { end += 1 }
+        for text in TextFile.Lines(source) {
+            guard text.startIndex < source.count, errors.count < Scenario.ParseFailure.limit else { break }
             line += 1
-            readLine(from: start, to: end > start && source[end - 1] == 0x0d ? end - 1 : end)
-            start = end + 1
+            readLine(from: text.startIndex, to: text.endIndex)
         }
         if errors.count < Scenario.ParseFailure.limit { validate() }
     }
@@ -219,51 +210,4 @@ struct Parser {
         }
         return nil
     }
-}
-
-/// The location of the first byte that is not valid UTF-8.
-///
-/// - Complexity: O(size of the text).
-func firstInvalidUTF8(in source: [UInt8]) -> Scenario.Location? {
-    var line = 1
-    var column = 1
-    var index = 0
-    while index < source.count {
-        let length = scalarLength(source, at: index)
-        guard length > 0 else { return Scenario.Location(line: line, column: column) }
-        if source[index] == 0x0a {
-            line += 1
-            column = 1
-        } else {
-            column += 1
-        }
-        index += length
-    }
-    return nil
-}
-
-/// The number of bytes of the scalar at an offset; 0 when it is malformed.
-///
-/// Source: Unicode 15, table 3-7.
-func scalarLength(_ bytes: [UInt8], at index: Int) -> Int {
-    let first = bytes[index]
-    if first < 0x80 { return 1 }
-    let length: Int
-    var low: UInt8 = 0x80
-    var high: UInt8 = 0xbf
-    switch first {
-    case 0xc2...0xdf: length = 2
-    case 0xe0...0xef:
-        length = 3
-        if first == 0xe0 { low = 0xa0 }
-        if first == 0xed { high = 0x9f }
-    case 0xf0...0xf4:
-        length = 4
-        if first == 0xf0 { low = 0x90 }
-        if first == 0xf4 { high = 0x8f }
-    default: return 0
-    }
-    guard index + length <= bytes.count, bytes[index + 1] >= low, bytes[index + 1] <= high else { return 0 }
-    for next in 2..<4 where next < length && bytes[index + next] & 0xc0 != 0x80 { return 0 }
-    return length
 }

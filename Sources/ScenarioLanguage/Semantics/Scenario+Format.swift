@@ -124,34 +124,14 @@ extension Parser {
     /// The format also applies to the lines above the declaration. An invalid number is rejected when its line is
     /// parsed.
     var declaredFormat: Int32 {
-        var start = 0
-        while start < source.count {
-            var end = start
-            while end < source.count, source[end] != 0x0a { end += 1 }
-            while start < end, source[start] == 0x20 || source[start] == 0x09 { start += 1 }
-            var lexer = Lexer(
-                source: source, from: start, to: start < end && source[start] == 0x66 ? end : start, line: 1)
+        for line in TextFile.Lines(source) {
+            let text = line.drop { $0 == 0x20 || $0 == 0x09 }
+            guard text.first == UInt8(ascii: "f") else { continue }
+            var lexer = Lexer(source: source, from: text.startIndex, to: text.endIndex, line: 1)
             if let word = try? lexer.next(), matches(word, "format"), let number = try? lexer.next() {
                 return matches(number, "2") ? 2 : 1
             }
-            start = end + 1
         }
         return 1
-    }
-}
-
-extension Parser {
-    /// Warns, at the first non-ASCII byte, that the file is being decoded as Latin-1.
-    mutating func warnAboutEncoding() {
-        guard encoding == .latin1, let offset = source.firstIndex(where: { $0 >= 0x80 }) else { return }
-        var location = Scenario.Location(line: 1, column: 1)
-        for byte in source[..<offset] {
-            location = Scenario.Location(
-                line: byte == 0x0a ? location.line + 1 : location.line, column: byte == 0x0a ? 1 : location.column + 1)
-        }
-        let letter = Bytes(Array(source[offset..<offset + max(scalarLength(source, at: offset), 1)])).description
-        scenario.parserWarnings.append(
-            Scenario.Warning(
-                at: location, "the file is not UTF-8: read as Latin-1, this is \"\(letter)\"; save the file as UTF-8"))
     }
 }

@@ -23,7 +23,7 @@ extension BasicDebugger {
     ///
     /// - Complexity: O(size of the source).
     static func adding(_ line: String, to source: [UInt8]) throws(Failure) -> AddedLine {
-        var rows = source.split(separator: 10, omittingEmptySubsequences: false)
+        var rows = Array(TextFile.Lines(source))
         var indentation = Array("  ".utf8)
         let index: Int
         if let last = try lastLine(of: source, rows) {
@@ -31,7 +31,7 @@ extension BasicDebugger {
             let blanks = rows[last - 1].prefix { $0 == 32 || $0 == 9 }
             if !blanks.isEmpty { indentation = Array(blanks) }
         } else {
-            while let row = rows.last, row.allSatisfy({ $0 == 32 || $0 == 13 }) { rows.removeLast() }
+            while let row = rows.last, row.allSatisfy({ $0 == 32 }) { rows.removeLast() }
             rows += [[], Array("timeline".utf8)[...], []]
             index = rows.count - 1
         }

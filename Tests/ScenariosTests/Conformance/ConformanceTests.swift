@@ -26,6 +26,12 @@ struct ConformanceTests {
 
     // MARK: - Format
 
+    @Test("A file agrees however its lines end", arguments: ["\r\n", "\r", " \n"])
+    func lineEnds(end: String) throws {
+        let outcome = try check("\u{feff}" + ["vote cfg=(1) votes=(y)", "----", "VoteWon", ""].joined(separator: end))
+        #expect(outcome.caseCount == 1 && outcome.differences.isEmpty)
+    }
+
     @Test("Comments and blank lines stay where they are when a file is rewritten")
     func rewriting() throws {
         let text = """

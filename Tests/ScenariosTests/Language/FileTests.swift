@@ -38,24 +38,19 @@ struct FileTests {
                 """)
     }
 
-    @Test("UTF-16, Latin-1, the line ends of old Macs and spaces of any kind change nothing")
-    func encodings() throws {
+    @Test("the line ends of old Macs and spaces of any kind change nothing")
+    func spaces() throws {
         let plain = try read(RoundTripTests.example)
-        let units = Array(RoundTripTests.example.utf16)
-        let big = units.flatMap { [UInt8($0 >> 8), UInt8($0 & 0xff)] }
-        let little = units.flatMap { [UInt8($0 & 0xff), UInt8($0 >> 8)] }
-        for file in [[0xfe, 0xff] + big, [0xff, 0xfe] + little, big, little] {
-            #expect(try Scenario.parse(file) == plain)
-        }
         #expect(try Scenario.parse(RoundTripTests.example.utf8.map { $0 == 0x0a ? 0x0d : $0 }) == plain)
         #expect(try read(RoundTripTests.example.replacing("  ", with: " \u{a0}")) == plain)
-        let latin = try Scenario.parse(
-            Array("scenario \"Gr".utf8) + [0xf6, 0xdf] + Array("e\"\ncluster nodes 3 run raft".utf8))
-        #expect(latin.title == "Größe")
-        #expect(
-            latin.warnings.map(\.message) == [
-                "the file is not UTF-8: read as Latin-1, this is \"ö\"; save the file as UTF-8"
-            ])
+    }
+
+    @Test("UTF-16 and Latin-1 are refused instead of guessed")
+    func otherEncodings() {
+        let utf16: [UInt8] = [0xff, 0xfe] + head.utf8.flatMap { [$0, 0] }
+        #expect(errors(in: utf16).hasPrefix("t.mesh:1:1: error: the file is not UTF-8 text; save it as UTF-8\n"))
+        let latin1 = Array("scenario \"Gr".utf8) + [0xf6, 0xdf] + Array("e\"\ncluster nodes 3 run raft".utf8)
+        #expect(errors(in: latin1).hasPrefix("t.mesh:1:13: error: the file is not UTF-8 text"))
     }
 
     @Test("what follows the last line end may be missing, and so may the sections' own lines")
@@ -77,7 +72,7 @@ struct FileTests {
     func encoding() {
         for (bytes, column) in [([0xff], 4), ([0xc3], 4), ([0xc3, 0x28], 4), ([0xe2, 0x82], 4)] as [([UInt8], Int)] {
             let shown = errors(in: Array("# ü".utf8) + bytes + Array("\nscenario".utf8))
-            #expect(shown.hasPrefix("t.mesh:1:\(column): error: the file is not UTF-8 text\n"), "\(bytes)")
+            #expect(shown.hasPrefix("t.mesh:1:\(column): error: the file is not UTF-8 text;"), "\(bytes)")
         }
         let forms: [[UInt8]] = [[0xc0, 0x80], [0xed, 0xa0, 0x80], [0xf4, 0x90, 0x80, 0x80], [0xe0, 0x9f, 0xbf]]
         for overlong in forms {

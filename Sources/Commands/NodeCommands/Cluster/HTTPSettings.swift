@@ -39,7 +39,7 @@ struct HTTPSettings: Sendable {
         policy.ownHosts = addresses.compactMap { $0.flatMap { AccessPolicy.hostPattern($0.host[...]) } }
         guard let tokenFile else { return policy }
         guard !tokenFile.isEmpty else { throw UsageError("bearer-token-file needs the path of a file") }
-        let lines = try Files.bytes(tokenFile).split { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") }
+        let lines = try Files.textFile(tokenFile).lines.filter { !$0.isEmpty }
         policy.tokens = lines.map { Array($0) }
         guard !lines.isEmpty, lines.joined().allSatisfy({ (0x21...0x7e).contains($0) }) else {
             throw UsageError(

@@ -33,7 +33,6 @@ struct TypedCommand {
 
     /// Splits a line by the quoting rules of a POSIX shell, and expands nothing.
     private static func words(of text: Substring) throws(UsageError) -> [String] {
-        guard !text.utf8.contains(0) else { throw UsageError("a command cannot have a zero byte, so it had no effect") }
         var rest: Substring.UnicodeScalarView = text.unicodeScalars
         var (words, quote, isInWord): ([String], Unicode.Scalar?, Bool) = ([], nil, false)
         while var scalar = rest.popFirst() {

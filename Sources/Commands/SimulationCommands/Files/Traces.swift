@@ -5,13 +5,13 @@ import Simulator
 /// Loads traces for the subcommands that read them.
 enum Traces {
     /// Whether a path names a scenario; any other file is taken to be a trace.
-    static func isScenario(_ path: String) -> Bool { path.hasSuffix(".mesh") }
+    static func isScenario(_ path: String) -> Bool { path.lowercased().hasSuffix(".mesh") }
 
     /// Reads a trace file, or runs a scenario to get its trace.
     static func trace(of path: String, seed: UInt64?, until: Instant?, hasSystemCalls: Bool = true) throws -> [UInt8] {
         guard isScenario(path) else {
             guard seed == nil else { throw UsageError("\(path) is a trace with a fixed seed", hint: "omit --seed") }
-            return try Files.bytes(path)
+            return TextFile.content(of: try Files.textFile(path).lines)
         }
         let file = try Files.read(path)
         var run = file.scenario.run(seed: seed ?? file.scenario.seeds[0], trace: .jsonLines, until: until)

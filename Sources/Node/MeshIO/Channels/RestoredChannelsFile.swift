@@ -17,7 +17,7 @@ package struct RestoredChannelsFile: Sendable {
 
     package var names: [Bytes] {
         get throws(FileError) {
-            (try WholeFile.read(path) ?? []).split(separator: UInt8(ascii: "\n"))
+            (try WholeFile.readText(path)?.lines ?? [])
                 .map { Bytes(PercentEncoding.decoded($0)) }.filter { ClosedChannelName(qualified: $0) != nil }
         }
     }

@@ -1,5 +1,5 @@
 import Glibc
-import MeshCore
+package import MeshCore
 
 /// Reads and replaces small files as a whole.
 package enum WholeFile {
@@ -19,6 +19,12 @@ package enum WholeFile {
             guard count > 0 else { return content }
             content.append(contentsOf: part[..<count])
         }
+    }
+
+    /// The content of a text file; `nil` if it does not exist.
+    package static func readText(_ path: String) throws(FileError) -> TextFile? {
+        guard let content = try read(path) else { return nil }
+        do { return try TextFile(content) } catch { throw .explained(error.message(in: path)) }
     }
 
     /// Replaces a file durably, so that a crash leaves the old content or the new one.

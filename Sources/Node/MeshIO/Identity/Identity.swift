@@ -82,7 +82,7 @@ public struct Identity: Sendable {
         return try Identity(parsing: text, from: path)
     }
 
-    static func readPrivateFile(at path: String) throws(IdentityError) -> [UInt8] {
+    static func readPrivateFile(at path: String) throws(IdentityError) -> TextFile {
         let file = unsafe open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else {
             throw errno == ENOENT ? .missing(path: path) : .file(FileError(errno, at: path))
@@ -96,12 +96,13 @@ public struct Identity: Sendable {
         var text = [UInt8](repeating: 0, count: 4_096)
         let count = unsafe read(file, &text, text.count)
         guard count >= 0 else { throw .file(FileError(errno, at: path)) }
-        return Array(text.prefix(count))
+        do { return try TextFile(Array(text.prefix(count))) } catch { throw .file(.explained(error.message(in: path))) }
     }
 
     /// Parses the content of a file without a passphrase.
-    init(parsing text: [UInt8], from path: String) throws(IdentityError) {
-        guard let key = unsafe PrivateKey.pointer(pem: text), let identity = unsafe Identity(owning: key) else {
+    init(parsing text: TextFile, from path: String) throws(IdentityError) {
+        let pem = TextFile.content(of: text.lines)
+        guard let key = unsafe PrivateKey.pointer(pem: pem), let identity = unsafe Identity(owning: key) else {
             // An OpenSSL that cannot generate such keys cannot read them either; report that instead of blaming the
             // file.
             _ = try Self.make()
@@ -112,8 +113,8 @@ public struct Identity: Sendable {
     }
 
     /// Whether a key file begins with this identity's public key, or with none.
-    func matchesFirstLine(of text: [UInt8]) -> Bool {
-        let first = text.prefix { $0 != UInt8(ascii: "\n") }
+    func matchesFirstLine(of text: TextFile) -> Bool {
+        let first = text.lines.first ?? []
         return first.starts(with: "-----BEGIN ".utf8) || first.elementsEqual(publicKey.description.utf8)
     }
 

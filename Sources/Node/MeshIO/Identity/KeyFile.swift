@@ -41,15 +41,15 @@ public struct KeyFile: Sendable {
     public let target: String?
     /// Whether this file holds a key that needs a passphrase.
     let isEncrypted: Bool
-    private let text: [UInt8]
+    private let text: TextFile
 
     /// Reads a file, without following its reference or decrypting it.
     public init(path: String) throws(Failure) {
         do { self.init(path: path, text: try Identity.readPrivateFile(at: path)) } catch { throw .unusable(error) }
     }
 
-    init(path: String, text: [UInt8]) {
-        let lines = String(decoding: text, as: UTF8.self).split(whereSeparator: \.isNewline)
+    init(path: String, text: TextFile) {
+        let lines = text.strings.filter { !$0.isEmpty }
         self.path = path
         self.text = text
         self.publicKey = lines.first.flatMap { try? PublicKey($0) }
@@ -81,7 +81,8 @@ public struct KeyFile: Sendable {
         let identity: Identity
         if file.isEncrypted {
             guard let passphrase else { throw .passphraseNeeded(path: file.path) }
-            guard let key = unsafe PrivateKey.pointer(pem: file.text, passphrase: passphrase) else {
+            let pem = TextFile.content(of: file.text.lines)
+            guard let key = unsafe PrivateKey.pointer(pem: pem, passphrase: passphrase) else {
                 throw .wrongPassphrase(path: file.path)
             }
             guard let found = unsafe Identity(owning: key) else { throw .unusable(.notAPrivateKey(path: file.path)) }
@@ -109,7 +110,7 @@ public struct KeyFile: Sendable {
     /// Creates or atomically replaces a file with a reference to the key in `target`, an absolute path.
     package static func writeReference(at path: String, to target: String, key: PublicKey) throws(Failure) {
         let text = Array("\(key)\n\(referencePrefix)\(target)\n".utf8)
-        guard KeyFile(path: path, text: text).target == target else {
+        guard let written = try? TextFile(text), KeyFile(path: path, text: written).target == target else {
             throw .unusable(.file(.system(path: target, number: EINVAL)))
         }
         do { try WholeFile.replace(path, with: text) } catch { throw .unusable(.file(error)) }

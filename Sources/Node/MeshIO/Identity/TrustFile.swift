@@ -13,14 +13,13 @@ package struct TrustFile: Sendable {
     package func load(for own: PublicKey) throws(TransportError) -> Trust {
         let found: [UInt8]?
         do { found = try WholeFile.read(path) } catch { throw .file(error) }
-        guard let text = found else { return Trust(own: own) }
-        let end = text.firstIndex(of: UInt8(ascii: "\n")) ?? text.endIndex
-        let first = String(decoding: text[..<end], as: UTF8.self)
+        guard let found else { return Trust(own: own) }
         // A valid file is never empty: its first line is always present.
-        guard !text.isEmpty, !first.hasPrefix("# sum") || first == Self.checksumLine(text[end...].dropFirst())
-        else { throw .damaged(path: path) }
+        guard let text = try? TextFile(found), let first = text.strings.first else { throw .damaged(path: path) }
+        let rest = TextFile.content(of: text.lines.dropFirst())
+        guard !first.hasPrefix("# sum") || first == Self.checksumLine(rest) else { throw .damaged(path: path) }
         do {
-            return try Trust(own: own, text: String(decoding: text, as: UTF8.self))
+            return try Trust(own: own, text: String(decoding: text.bytes, as: UTF8.self))
         } catch {
             // If the checksum matches, a newer version must have written the line.
             throw first.hasPrefix("# sum") ? .file(.newer(path)) : .damaged(path: path)

@@ -43,7 +43,7 @@ extension TransportError: CustomStringConvertible {
         case .permission(let address): "\(address): permission denied; only root can use ports below 1024"
         case .file(let error): error.description
         case .damaged(let path):
-            "\(path): is damaged or was edited; remove it, and the other members "
+            "\(path): is damaged, was edited or is not UTF-8; remove it, and the other members "
                 + "will send the trusted and revoked keys again. If none of the nodes in the setting \"peers\" is a "
                 + "member any more, name one with \"mesh keys FOLDER --trust KEY\""
         case .system(let doing, let number): "\(doing): \(unsafe String(cString: strerror(number)))"

@@ -18,9 +18,9 @@ extension IncarnationHistory {
     /// - Parameter place: The stamp that the file would get now, and the time in seconds of its inode's last change.
     package init(file: [UInt8], owner: NodeID, place: (stamp: FolderStamp, changed: Int64)?) throws(Failure) {
         self.init(owner: owner)
-        let end = file.firstIndex(of: UInt8(ascii: "\n")) ?? file.endIndex
-        let (words, rest) = (file[..<end].split(separator: UInt8(ascii: " ")), Array(file[end...].dropFirst()))
-        guard file.starts(with: Self.headerPrefix.utf8), words.count == 4, let version = Self.number(words[2]) else {
+        guard let lines = try? TextFile(file).lines, let header = lines.first else { throw .damaged }
+        let (words, rest) = (header.split(separator: UInt8(ascii: " ")), TextFile.content(of: lines.dropFirst()))
+        guard header.starts(with: Self.headerPrefix.utf8), words.count == 4, let version = Self.number(words[2]) else {
             throw .damaged
         }
         guard version == Self.version else { throw .newer }
@@ -105,7 +105,7 @@ extension IncarnationHistory {
 
     /// The lines that have a number.
     private static func lines(of text: [UInt8]) -> [(name: String, numbers: [UInt64])] {
-        text.split(separator: UInt8(ascii: "\n")).compactMap { line in
+        TextFile.Lines(text).compactMap { line in
             let words = line.split(separator: UInt8(ascii: " "))
             let numbers = words.dropFirst().compactMap { number($0) }
             return numbers.isEmpty ? nil : (String(decoding: words[0], as: UTF8.self), numbers)

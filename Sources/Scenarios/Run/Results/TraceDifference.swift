@@ -1,3 +1,5 @@
+import MeshCore
+
 /// The first difference between two traces.
 package struct TraceDifference: Equatable, Sendable {
     /// The number of the line, from 1.
@@ -27,6 +29,7 @@ package struct TraceDifference: Equatable, Sendable {
 
     private static func text(_ trace: [UInt8], _ start: Int) -> String {
         guard start < trace.count else { return "(the trace ends)" }
-        return String(decoding: trace[start...].prefix { $0 != 10 }, as: UTF8.self)
+        var lines = TextFile.Lines(trace[start...])
+        return String(decoding: lines.next() ?? [], as: UTF8.self)
     }
 }

@@ -1,5 +1,6 @@
 import CommandArguments
 package import Foundation
+package import MeshCore
 
 /// Reads and writes files, with errors that name the path and the reason.
 package enum Files {
@@ -90,11 +91,16 @@ package enum Files {
     /// The maximum size of a file that is read whole, 4 GiB.
     private static let fileLimit: Int = 4 << 30
 
-    /// Reads the lines of a UTF-8 file, empty ones too, without their line ends and without a byte order mark.
-    package static func lines(_ path: String) throws -> [Substring] {
-        String(decoding: try bytes(path), as: UTF8.self).trimmingPrefix("\u{FEFF}")
-            .split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+    /// Reads a text file.
+    ///
+    /// - Throws: `UsageError` if it cannot be read, is larger than `limit` or is not UTF-8.
+    package static func textFile(_ path: String, limit: Int = fileLimit) throws -> TextFile {
+        let content = try bytes(path, limit: limit)
+        do { return try TextFile(content) } catch { throw UsageError(error.message(in: path)) }
     }
+
+    /// Reads the lines of a text file, as `TextFile.strings` has them.
+    package static func lines(_ path: String) throws -> [Substring] { try textFile(path).strings }
 
     /// Reads a whole file or pipe.
     ///

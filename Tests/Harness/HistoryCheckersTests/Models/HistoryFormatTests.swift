@@ -39,15 +39,21 @@ struct HistoryFormatTests {
         INFO [2025-01-20 12:08:03,854] jepsen worker 0 - jepsen.util 0  :ok     :write  1   a "remark
         """,
     ]
-    private static let utf16: [UInt8] = [0xff, 0xfe] + edn.utf8.flatMap { byte -> [UInt8] in [byte, 0] }
 
-    @Test("Every notation of a history gives the same operations", arguments: texts.map { Array($0.utf8) } + [utf16])
+    @Test("Every notation of a history gives the same operations", arguments: texts.map { Array($0.utf8) })
     func notations(source: [UInt8]) throws {
         let history = try History(parsing: source)
         #expect(history.count == 1)
         let operation = try #require(history.first)
         #expect(operation.process == 0 && operation.function == "write" && operation.outcome == .ok)
         #expect(operation.input == 1 && operation.output == 1)
+    }
+
+    @Test("A history in UTF-16 is refused with its cause")
+    func utf16() {
+        let source: [UInt8] = [0xff, 0xfe] + Self.edn.utf8.flatMap { byte -> [UInt8] in [byte, 0] }
+        let error = #expect(throws: History.FormatError.self) { try History(parsing: source) }
+        #expect(error?.description.contains("save it as UTF-8") == true)
     }
 
     @Test(

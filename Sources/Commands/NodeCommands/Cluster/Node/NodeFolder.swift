@@ -129,8 +129,10 @@ struct NodeFolder {
     func openKey() throws -> (identity: Identity, passphrase: [UInt8]?, path: String) {
         let file = try keyFile()
         do {
-            let passphrase = try file.needsPassphrase() ? try Passphrase.current(of: keyPath) : nil
-            return (try file.identity(passphrase: passphrase), passphrase, file.target ?? keyPath)
+            let path = file.target ?? keyPath
+            guard try file.needsPassphrase() else { return (try file.identity(), nil, path) }
+            let (identity, passphrase) = try Passphrase.unlock(file)
+            return (identity, passphrase, path)
         } catch let error as KeyFile.Failure { throw UsageError("\(error)") }
     }
 

@@ -1,5 +1,7 @@
 import Foundation
 import Glibc
+import MeshCore
+import MeshRuntime
 import SimulationCommands
 
 /// Obtains a passphrase from the environment, from a file that the environment names, or from the terminal.
@@ -9,10 +11,48 @@ enum Passphrase {
     private static let variable: String = "MESH_PASSPHRASE"
     private static let newVariable: String = "MESH_NEW_PASSPHRASE"
 
-    /// Returns the passphrase of an existing key.
-    static func current(of path: String) throws -> [UInt8] {
-        try fromEnvironment(variable)
-            ?? ask("Passphrase for \(path): ", else: "\(path): this key is protected by a passphrase", variable)
+    /// A file that holds a passphrase, which is read only once because it may be a pipe.
+    private struct File {
+        let path: String
+        let content: [UInt8]
+
+        /// Reads the file that `NAME_FILE` names, if that is set.
+        init?(for name: String) throws {
+            guard let path = ProcessInfo.processInfo.environment["\(name)_FILE"] else { return nil }
+            guard unsafe getenv(name) == nil else {
+                throw UsageError("\(name) and \(name)_FILE are both set", hint: "unset one")
+            }
+            self.path = path
+            content = try Files.bytes(path, limit: 4_096)
+        }
+
+        /// The text of the file, however it was saved.
+        func passphrase() throws -> [UInt8] {
+            let text: TextFile
+            do { text = try TextFile(content) } catch { throw UsageError(error.message(in: path)) }
+            return try nonEmpty(TextFile.content(of: text.lines).dropLast(), path)
+        }
+
+        /// Every byte but a last line end, which is what protects the keys that earlier releases stored.
+        var exactPassphrase: [UInt8] {
+            var bytes = content
+            if bytes.last == UInt8(ascii: "\n") { bytes.removeLast() }
+            if bytes.last == UInt8(ascii: "\r") { bytes.removeLast() }
+            return bytes
+        }
+    }
+
+    /// Opens a protected key, and returns it with its passphrase.
+    static func unlock(_ key: KeyFile) throws -> (identity: Identity, passphrase: [UInt8]) {
+        let file = try File(for: variable)
+        if let exact = file?.exactPassphrase, let identity = try? key.identity(passphrase: exact) {
+            return (identity, exact)
+        }
+        let reason = "\(key.path): this key is protected by a passphrase"
+        let passphrase =
+            try file?.passphrase() ?? value(of: variable)
+            ?? ask("Passphrase for \(key.path): ", else: reason, variable)
+        return (try key.identity(passphrase: passphrase), passphrase)
     }
 
     /// Returns a passphrase to protect a key with.
@@ -31,16 +71,12 @@ enum Passphrase {
     }
 
     private static func fromEnvironment(_ name: String) throws -> [UInt8]? {
-        let file = ProcessInfo.processInfo.environment["\(name)_FILE"]
-        if let value = unsafe getenv(name) {
-            guard file == nil else { throw UsageError("\(name) and \(name)_FILE are both set", hint: "unset one") }
-            return try nonEmpty(unsafe bytes(at: value), name)
-        }
-        guard let file else { return nil }
-        var content = try Files.bytes(file, limit: 4_096)
-        if content.last == UInt8(ascii: "\n") { content.removeLast() }
-        if content.last == UInt8(ascii: "\r") { content.removeLast() }
-        return try nonEmpty(content, file)
+        try File(for: name)?.passphrase() ?? value(of: name)
+    }
+
+    private static func value(of name: String) throws -> [UInt8]? {
+        guard let value = unsafe getenv(name) else { return nil }
+        return try nonEmpty(unsafe bytes(at: value), name)
     }
 
     private static func ask(_ prompt: String, else reason: String, _ name: String) throws -> [UInt8] {

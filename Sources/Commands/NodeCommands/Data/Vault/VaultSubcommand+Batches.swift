@@ -34,7 +34,8 @@ extension VaultSubcommand {
         let objects: [JSON] = stride(from: 0, to: words.count, by: 2).map {
             ["name": .text(words[$0]), "value": .text(words[$0 + 1])]
         }
-        let body = words.isEmpty ? try StoredValue.value(nil) : JSON.list(objects).encoded(.minimal)
+        let body =
+            words.isEmpty ? TextFile.normalized(try StoredValue.value(nil)) : JSON.list(objects).encoded(.minimal)
         return show(try request.send("POST", "/vault" + request.query(["put"]), body, &client), request)
     }
 

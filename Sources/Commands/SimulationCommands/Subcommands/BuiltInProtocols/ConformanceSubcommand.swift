@@ -56,7 +56,7 @@ enum ConformanceSubcommand {
                 totals.cases += outcome.caseCount
                 totals.differing += outcome.differences.count
                 if isJSON { printJSON(path, outcome) } else { printText(path, outcome) }
-                if arguments.has("--rewrite"), outcome.rewritten != source {
+                if arguments.has("--rewrite"), !outcome.differences.isEmpty {
                     totals.rewritten += 1
                     try Files.write(outcome.rewritten, to: path)
                 }
@@ -81,8 +81,8 @@ enum ConformanceSubcommand {
         }
         Terminal.print("\(Terminal.red("differs")) \(path)  \(outcome.differences.count) of \(cases)")
         for difference in outcome.differences {
-            let lines = difference.render(file: path).split(separator: "\n", omittingEmptySubsequences: false)
-            for line in lines.dropLast() { Terminal.print("  \(line)") }
+            let lines = TextFile.Lines(Array(difference.render(file: path).utf8))
+            for line in lines.dropLast() { Terminal.print("  \(String(decoding: line, as: UTF8.self))") }
         }
     }
 

@@ -44,13 +44,14 @@ enum DebugSubcommand {
                 seed: try arguments.value("--seed").map(OptionValueParser.seed) ?? scenario.seeds[0])
         }
         var session = DebugSession(debugger)
-        let isInteractive = Platform.isTerminal(STDIN_FILENO)
+        var lines = TypedLines()
+        let isInteractive = lines.isTerminal
         if isInteractive { Terminal.print("\(path); \"help\" lists the commands") }
         while true {
             if isInteractive { Terminal.write("\(session.debugger.position.now)> ", to: .standardOutput) }
-            guard let line = readLine() else { return .success }
+            guard let line = try lines.next() else { return .success }
             do {
-                if try session.execute(line) { return .success }
+                if try session.execute(lines.text(of: line)) { return .success }
             } catch let error as UsageError {
                 guard isInteractive else { throw error }
                 Terminal.error(error.message + (error.hint.map { "\n\($0)" } ?? ""))

@@ -70,15 +70,14 @@ enum DiffSubcommand {
         let trace = try Traces.trace(of: path, seed: seed, until: until)
         if Traces.isScenario(path) { return trace }
         let records = try Traces.records(of: trace, path)
-        guard let until else { return trace }
-        let kept = records.prefix { $0.time <= until }.count
-        return Array(trace.split(separator: 10).prefix(kept).joined(separator: [10])) + [10]
+        let kept = until.map { until in records.prefix { $0.time <= until }.count } ?? records.count
+        return TextFile.content(of: TextFile.Lines(trace).filter { !$0.isEmpty }.prefix(kept))
     }
 
     /// A line by its number; `nil` for a number past the end.
     private static func line(_ number: Int, of trace: [UInt8]) -> String? {
         guard number > 0 else { return nil }
-        let lines = trace.split(separator: 10, maxSplits: number, omittingEmptySubsequences: false)
+        let lines = Array(TextFile.Lines(trace).prefix(number))
         return lines.count >= number ? String(decoding: lines[number - 1], as: UTF8.self) : nil
     }
 

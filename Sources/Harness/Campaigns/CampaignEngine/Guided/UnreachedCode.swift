@@ -48,9 +48,9 @@ enum UnreachedCode {
     private static func describe(_ numbers: [Int], of file: String) -> [String] {
         let folder = FileManager.default.currentDirectoryPath + "/"
         let name = file.hasPrefix(folder) ? String(file.dropFirst(folder.count)) : file
-        let source = (try? String(contentsOfFile: file, encoding: .utf8))?.components(separatedBy: "\n") ?? []
+        let source = (try? Files.lines(file)) ?? []
         return numbers.compactMap { number in
-            let text = number <= source.count ? source[number - 1].trimmingCharacters(in: .whitespacesAndNewlines) : ""
+            let text = number <= source.count ? source[number - 1].trimmingCharacters(in: .whitespaces) : ""
             let beginsFunction = text.hasSuffix("{") && (text.contains("func ") || text.contains("init("))
             return text == "}" || beginsFunction ? nil : "\(name):\(number): \(text)"
         }

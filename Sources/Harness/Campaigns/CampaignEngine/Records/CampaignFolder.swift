@@ -44,9 +44,9 @@ package struct CampaignFolder {
     ///
     /// - Throws: `UsageError` if it is missing, damaged or of another version.
     package static func read(_ path: String) throws -> CampaignRecord {
-        let bytes = try Files.bytes(path)
+        let text = try Files.textFile(path)
         let hint = "run that shard again, or omit the record: the merge lists missing runs"
-        guard let json = JSON(recordFile: bytes), (try? json.field("format")) == CampaignRecord.format,
+        guard let json = JSON(recordFile: text), (try? json.field("format")) == CampaignRecord.format,
             let version: Int = try? json.field("version")
         else {
             throw UsageError("\(path): this is not the record of a campaign, or it is damaged", hint: hint)

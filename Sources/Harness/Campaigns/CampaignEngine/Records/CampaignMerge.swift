@@ -32,7 +32,9 @@ package enum CampaignMerge {
             wasStopped: false, isMerged: true)
         for finding in outcome.findings {
             guard let folder = outcome.folder(of: finding.failure) else { continue }
-            outcome.reports[finding.key] = try? String(contentsOfFile: folder + "/report.txt", encoding: .utf8)
+            outcome.reports[finding.key] = (try? Files.textFile(folder + "/report.txt")).map {
+                String(decoding: $0.bytes, as: UTF8.self)
+            }
         }
         return (outcome, notes)
     }
@@ -216,11 +218,11 @@ package enum CampaignMerge {
                 }
                 var bytes = try Files.bytes("\(old)/\(name)")
                 if name == "report.txt" {
-                    let text = String(decoding: bytes, as: UTF8.self)
+                    let lines = TextFile.Lines(bytes).map { String(decoding: $0, as: UTF8.self) }
                     bytes = Array(
-                        text.split(separator: "\n", omittingEmptySubsequences: false).map { line in
+                        lines.map { line in
                             guard line.hasPrefix("Reproduce: "), let file = line.split(separator: "/").last else {
-                                return String(line)
+                                return line
                             }
                             // A quoted path ends with a quote.
                             let command = "mesh replay " + "\(new)/\(file.prefix { $0 != "'" })".shellWord

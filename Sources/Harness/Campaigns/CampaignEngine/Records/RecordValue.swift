@@ -105,20 +105,8 @@ extension JSON {
 // MARK: - Files
 
 extension JSON {
-    /// Parses a record file in UTF-8, UTF-16 or UTF-32, tolerating a byte order mark and trailing commas.
-    package init?(recordFile bytes: [UInt8]) {
-        let encodings: [String.Encoding] = [
-            .utf8, .utf16LittleEndian, .utf16BigEndian, .utf32LittleEndian, .utf32BigEndian,
-        ]
-        for encoding in encodings {
-            guard let text = String(bytes: bytes, encoding: encoding) else { continue }
-            let body = Array(text.utf8.trimmingPrefix("\u{feff}".utf8))
-            guard let json = try? JSON(parsing: body, allowsTrailingCommas: true) else { continue }
-            self = json
-            return
-        }
-        return nil
-    }
+    /// Parses a record file, tolerating trailing commas.
+    package init?(recordFile text: TextFile) { try? self.init(parsing: text.bytes, allowsTrailingCommas: true) }
 
     /// The contents of a record file, in the released layout.
     var recordFile: [UInt8] { indented(by: []) + "\n".utf8 }

@@ -32,7 +32,7 @@ enum FreshProcess {
         if process.isRunning { kill(process.processIdentifier, SIGKILL) }
         guard !shouldStop() else { return nil }
         // The user's code may print as well, even half a line.
-        for line in try Files.bytes("\(folder)/output").split(separator: UInt8(ascii: "\n")) {
+        for line in TextFile.Lines(try Files.bytes("\(folder)/output")) {
             guard let start = line.firstRange(of: Array("{\"file\"".utf8))?.lowerBound else { continue }
             if let digest = (try? JSON(parsing: Array(line[start...])))?["digest"]?.string { return digest }
         }

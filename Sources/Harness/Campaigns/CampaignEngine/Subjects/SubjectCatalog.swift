@@ -82,7 +82,7 @@ package struct SubjectCatalog: Sendable {
     /// Whether a line of a file says `run NAME`.
     private static func names(_ source: [UInt8], _ subject: any Subject.Type) -> Bool {
         guard let name = subject.vocabulary.custom?.name.description else { return false }
-        return source.split { $0 == 10 || $0 == 13 }.contains { line in
+        return TextFile.Lines(source).contains { line in
             let words = String(decoding: line, as: UTF8.self).split { $0.isWhitespace || $0 == "," }
             guard ["run", "cluster", "nodes"].contains(words.first ?? "") else { return false }
             return words.prefix { !$0.hasPrefix("#") }.drop { $0 != "run" }.contains { $0 == name }

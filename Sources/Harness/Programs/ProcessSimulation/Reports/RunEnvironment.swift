@@ -119,7 +119,7 @@ struct RunEnvironment {
         guard let data = files.contents(atPath: path), files.fileExists(atPath: "\(folder)/scenario.mesh") else {
             return nil
         }
-        guard let record = try? JSON(parsing: Array(data)), record["format"]?.int == format else {
+        guard let record = try? JSON(parsing: TextFile(Array(data)).bytes), record["format"]?.int == format else {
             HostWarnings.printOnce(
                 "warning: \(path) is damaged or from a later version, so nothing is compared with it")
             return nil

@@ -49,7 +49,8 @@ extension Conformance.DataFile {
     private static var separator: Bytes { "----" }
 
     init(parsing source: [UInt8]) throws(Scenario.ParseError) {
-        let lines = Conformance.lines(of: source)
+        let lines: [Bytes]
+        do { lines = try TextFile(source).lines.map { Bytes(Array($0)) } } catch { throw Scenario.ParseError(error) }
         var lineIndex = 0
         var skippedLines: [Bytes] = []
         while lineIndex < lines.count {
@@ -68,7 +69,7 @@ extension Conformance.DataFile {
 
     private static func firstByte(of line: Bytes) -> UInt8? { line.storage.first { !isBlank($0) } }
 
-    private static func isBlank(_ byte: UInt8) -> Bool { byte == 0x20 || byte == 0x09 || byte == 0x0d }
+    private static func isBlank(_ byte: UInt8) -> Bool { byte == 0x20 || byte == 0x09 }
 
     private static func readCase(
         _ lines: [Bytes], _ lineIndex: inout Int
@@ -79,7 +80,6 @@ extension Conformance.DataFile {
         var text: [UInt8] = []
         while isContinued, lineIndex < lines.count {
             var line = lines[lineIndex].storage
-            while let last = line.last, isBlank(last) { line.removeLast() }
             isContinued = line.last == 0x5c
             if isContinued { line.removeLast() }
             text += line
@@ -111,7 +111,7 @@ extension Conformance.DataFile {
         return Bytes(Array(bytes.drop { isBlank($0) || $0 == 0x0a }))
     }
 
-    private static func text(of lines: ArraySlice<Bytes>) -> [UInt8] { lines.flatMap { $0.storage + [0x0a] } }
+    private static func text(of lines: ArraySlice<Bytes>) -> [UInt8] { TextFile.content(of: lines.map { $0.slice }) }
 
     private static func readExpected(
         _ lines: [Bytes], _ lineIndex: inout Int

@@ -76,7 +76,7 @@ extension Conformance.Difference {
 extension Conformance {
     /// Splits text into lines without their terminators, including an unterminated last line.
     static func lines(of text: [UInt8]) -> [Bytes] {
-        var lines = text.split(separator: 0x0a, omittingEmptySubsequences: false).map { Bytes(Array($0)) }
+        var lines = TextFile.Lines(text).map { Bytes(Array($0)) }
         if lines.last?.isEmpty == true { lines.removeLast() }
         return lines
     }

@@ -18,10 +18,11 @@ struct OpenDocument {
     init(_ uri: String, _ version: Int?, _ text: String) {
         self.uri = uri
         self.version = version
-        // Swift treats CR LF as one character.
-        lines = text.split(omittingEmptySubsequences: false) { ["\n", "\r\n", "\r"].contains($0) }
-            .map { String($0).unicodeScalars }
         source = Array(text.utf8)
+        // The editor counts a byte order mark as a column, so the first line keeps it.
+        lines = TextFile.Lines(source).enumerated().map { [source] index, line in
+            String(decoding: index == 0 ? source[..<line.endIndex] : line, as: UTF8.self).unicodeScalars
+        }
         do {
             let scenario = try SubjectCatalog.current.parse(source)
             for warning in scenario.warnings.prefix(20) + scenario.advice {

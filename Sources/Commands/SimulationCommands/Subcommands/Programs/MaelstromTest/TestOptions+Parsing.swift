@@ -66,7 +66,7 @@ extension TestOptions {
         guard ["--nodes-file", "--nodes", "--node", "-n"].contains(where: arguments.has) else {
             return (1...5).map { "n\($0)" }
         }
-        let file = try arguments.value("--nodes-file").map { try Files.bytes($0, limit: 1 << 20) } ?? []
+        let file = try arguments.value("--nodes-file").map { try Files.textFile($0, limit: 1 << 20).bytes } ?? []
         let names =
             String(decoding: file, as: UTF8.self).split(whereSeparator: \.isWhitespace).map(String.init)
             + ["--nodes", "--node", "-n"].flatMap(arguments.list)

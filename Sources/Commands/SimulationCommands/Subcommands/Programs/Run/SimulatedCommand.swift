@@ -41,8 +41,8 @@ struct SimulatedCommand: Sendable {
     private static func goFlags(_ variables: [String: String]) -> [String] {
         if let flags = variables["GOFLAGS"], !flags.isEmpty { return [flags] }
         let folder: String = variables["XDG_CONFIG_HOME"] ?? "\(variables["HOME"] ?? "")/.config"
-        let text: String? = try? String(contentsOfFile: variables["GOENV"] ?? "\(folder)/go/env", encoding: .utf8)
-        return (text ?? "").split(separator: "\n").filter { $0.hasPrefix("GOFLAGS=") }.map {
+        let lines: [Substring]? = try? Files.lines(variables["GOENV"] ?? "\(folder)/go/env")
+        return (lines ?? []).filter { $0.hasPrefix("GOFLAGS=") }.map {
             String($0.trimmingPrefix("GOFLAGS="))
         }
     }

@@ -19,11 +19,13 @@ enum RequestLog {
     ///
     /// - Throws: The position of a later line that has another format.
     static func history(in bytes: [UInt8]) throws(History.FormatError) -> History? {
-        guard bytes.starts(with: "{\"answer\":".utf8) else { return nil }
+        guard TextFile.Lines(bytes.prefix(16)).contains(where: { $0.starts(with: "{\"answer\":".utf8) }) else {
+            return nil
+        }
         var operations: [TestOperation] = []
-        for (index, line) in BufferedProcess.lines(in: bytes + [10], keepsEmpty: true).lines.enumerated() {
-            if line.isEmpty { continue }
-            guard let operation = operation(line) else {
+        for (index, line) in TextFile.Lines(bytes).enumerated() {
+            if line.allSatisfy({ $0 <= 0x20 }) { continue }
+            guard let operation = operation(Array(line)) else {
                 if index == 0 { return nil }
                 throw History.FormatError(line: index + 1, column: 1, message: "expected a request and its answer")
             }
