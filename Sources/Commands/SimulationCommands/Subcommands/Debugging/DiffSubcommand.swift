@@ -70,7 +70,7 @@ enum DiffSubcommand {
         let trace = try Traces.trace(of: path, seed: seed, until: until)
         if Traces.isScenario(path) { return trace }
         let records = try Traces.records(of: trace, path)
-        let kept = until.map { until in records.prefix { $0.time <= until }.count } ?? records.count
+        let kept = until.map { until in records.prefix { $0.time <= until }.count } ?? Int.max
         return TextFile.content(of: TextFile.Lines(trace).filter { !$0.isEmpty }.prefix(kept))
     }
 
