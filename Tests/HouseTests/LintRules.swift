@@ -69,6 +69,13 @@ enum LintRules {
     private static let ownLineEnds: [Exception] = [
         ("System/CommandSupport/Files/TypedLines", "it waits for a line feed before it passes the input to `TextFile`"),
         ("Node/MeshRuntime/Backup/BackupReader", "a backup is binary, and a changed line end in its header is damage"),
+        ("Node/MeshIO/Files/FileDirectory", "it reads the process id in a lock file"),
+        ("Harness/Campaigns/CampaignEngine/Guided/UnreachedCode", "it splits the output of the symbolizer"),
+        ("Commands/mesh-attach/Attach", "it splits its own message"),
+        ("Commands/NodeCommands/RealProcesses/ChildProcess", "it waits for the lines of a child process"),
+        ("Commands/SimulationCommands/Subcommands/CustomProtocols/HistorySubcommand", "it indents its own report"),
+        ("Commands/SimulationCommands/Subcommands/Debugging/BisectSubcommand", "it splits the output of git"),
+        ("Commands/SimulationCommands/Subcommands/Programs/Run/SharedInput", "it passes input on unchanged"),
     ].map { name, reason in
         Exception(rule: Rule.oneReaderOfText.name, path: "Sources/\(name).swift", reason: reason)
     }

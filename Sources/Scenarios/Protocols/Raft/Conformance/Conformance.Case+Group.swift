@@ -130,7 +130,7 @@ extension Conformance.Case {
     /// changes nothing.
     func changes() throws(Scenario.ParseError) -> [Raft.Change] {
         var changes: [Raft.Change] = []
-        for word in input.slice.split(whereSeparator: { [0x20, 0x09, 0x0a, 0x0d].contains($0) }) {
+        for word in input.slice.split(whereSeparator: { $0 <= 0x20 }) {
             switch (word.first, word.dropFirst().decimal.map { NodeID($0) }) {
             case (0x76, let node?): changes.append(.addVoter(node))
             case (0x6c, let node?): changes.append(.addLearner(node))
