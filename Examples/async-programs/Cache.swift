@@ -150,7 +150,7 @@ extension Cache {
         operation.name == "read" ? .read(operation.key) : .write(operation.key)
     }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: OutputChecker, HostChecker {
         typealias Machine = ProgramMachine<Cache>
 
         static let freshness = Property("no-stale-values", "a node serves no value older than its latest invalidation")

@@ -140,7 +140,7 @@ extension Commit {
     static var operations: [StaticString] { ["begin"] }
     static func command(for operation: CustomOperation) -> Bytes? { operation.value }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: OutputChecker {
         typealias Machine = ProgramMachine<Commit>
 
         static let atomicity = Property("all-or-none", "all nodes reach the same decision on a transaction")

@@ -147,7 +147,7 @@ extension WorkQueue {
     static var operations: [StaticString] { ["add"] }
     static func command(for operation: CustomOperation) -> Bytes? { operation.value }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: OutputChecker {
         typealias Machine = ProgramMachine<WorkQueue>
 
         static let atMostOnce = Property("done-once", "no job is done twice")

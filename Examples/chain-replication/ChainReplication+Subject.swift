@@ -28,7 +28,7 @@ extension ChainReplication: Subject {
     }
 
     /// Checks after each step that a node's latest write is at the same index in its predecessor's history.
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: StepChecker {
         typealias Machine = ChainReplication
 
         static let order = Property("chain-order", "a node's history is a prefix of its predecessor's history")

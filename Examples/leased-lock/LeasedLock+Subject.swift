@@ -19,7 +19,7 @@ extension LeasedLock: Subject {
 
     static func facts(of machine: borrowing LeasedLock) -> [Fact] { [Fact("token", machine.lastToken)] }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: OutputChecker {
         typealias Machine = LeasedLock
 
         static let fencing = Property("leases-in-order", "the store accepts writes in the order of their leases")

@@ -31,7 +31,7 @@ extension PrimaryBackup: Subject {
     }
 
     /// Checks that no two replies have the same request number, which would mean that one of two histories is lost.
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: OutputChecker {
         typealias Machine = PrimaryBackup
 
         static let durability = Property("no-lost-write", "an acknowledged request stays in the store")

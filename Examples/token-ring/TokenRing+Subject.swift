@@ -26,7 +26,7 @@ extension TokenRing: Subject {
 
     static func facts(of machine: borrowing TokenRing) -> [Fact] { [Fact("token", machine.token)] }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: OutputChecker, HostChecker {
         typealias Machine = TokenRing
 
         static let exclusion = Property("mutual-exclusion", "at most one node is in its critical section")

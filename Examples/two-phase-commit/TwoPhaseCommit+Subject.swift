@@ -32,7 +32,7 @@ extension TwoPhaseCommit: Subject {
     }
 
     /// Checks that every decision matches the first decision on the same transaction.
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: OutputChecker {
         typealias Machine = TwoPhaseCommit
 
         static let atomicity = Property("atomic-commit", "all nodes reach the same decision on a transaction")

@@ -3,7 +3,8 @@
 #   kubectl apply -f deploy/kubernetes/fuzz.yaml
 #   kubectl wait --for=condition=complete --timeout=4h job/mesh-fuzz || kubectl describe job/mesh-fuzz
 #   kubectl apply -f deploy/kubernetes/merge.yaml
-#   kubectl wait --for=condition=complete job/mesh-merge; kubectl logs job/mesh-merge
+#   kubectl logs --follow --pod-running-timeout=10m job/mesh-merge
+#   kubectl wait --for=condition=complete job/mesh-merge    # fails unless the campaign has passed
 #
 # To change: the image, the storage class, `completions`, `parallelism` and MESH_SHARDS (all three alike, or fewer at a time),
 # and the arguments of mesh fuzz. The volume is shared by all pods: the access mode must be ReadWriteMany unless they run on
@@ -63,7 +64,7 @@ spec:
           command: ["/bin/sh", "-c"]
           args:
             # Statuses 1 and 3 are verdicts, which the record holds and the merge reports: the shard has done its work.
-            # A shard that was asked to end early has not; it ends with 3 and is tried again.
+            # A shard that was asked to end early has not; it fails and is tried again.
             - |
               out="/out/shard-$JOB_COMPLETION_INDEX"
               mesh fuzz --profile all --seeds 1+1000000 --shard auto --out "$out" --resume &

@@ -60,31 +60,32 @@ extension Checker {
     public mutating func didLose(
         _ reason: LossReason, from: NodeID, to: NodeID, in simulation: borrowing Simulation<Machine>
     ) -> MissingCallback { .init() }
+
+    /// Marks the method as missing.
+    @_disfavoredOverload
+    public mutating func willInject(
+        _ message: Machine.Message, by behavior: ByzantineBehavior, from: NodeID, to: NodeID,
+        in simulation: borrowing Simulation<Machine>
+    ) -> MissingCallback { .init() }
+
+    /// Marks the method as missing.
+    @_disfavoredOverload
+    public mutating func twinDidStep(
+        _ effects: borrowing Outbox<Effect<Machine>>, at node: NodeID, in simulation: borrowing Simulation<Machine>
+    ) -> MissingCallback { .init() }
 }
 
 extension Checker {
     /// The events for which the checker has a method of its own.
     static var observedEvents: RunActivity {
         var events: RunActivity = []
-        if MemoryLayout<DidOutputResult>.size == 0 { events.insert(.output) }
-        if MemoryLayout<WillStepResult>.size == 0 || MemoryLayout<DidStepResult>.size == 0 { events.insert(.step) }
-        if MemoryLayout<WillReleaseResult>.size == 0 { events.formUnion([.send, .output]) }
-        if MemoryLayout<DidPersistResult>.size == 0 { events.insert(.persist) }
-        if MemoryLayout<DidChangeResult>.size == 0 { events.insert(.hostChange) }
-        if MemoryLayout<DidLoseResult>.size == 0 { events.insert(.loss) }
+        if observesOutputs { events.insert(.output) }
+        if observesInputs || observesSteps { events.insert(.step) }
+        if observesReleases { events.formUnion([.send, .output]) }
+        if observesStorage { events.insert(.persist) }
+        if observesHosts { events.insert(.hostChange) }
+        if observesLosses { events.insert(.loss) }
         return events
-    }
-
-    /// The names of the methods that a run calls, each with whether the checker has one with the right signature.
-    package static var callbacks: [(name: String, isImplemented: Bool)] {
-        [
-            ("didOutput", MemoryLayout<DidOutputResult>.size == 0),
-            ("willStep", MemoryLayout<WillStepResult>.size == 0),
-            ("didStep", MemoryLayout<DidStepResult>.size == 0), ("didLose", MemoryLayout<DidLoseResult>.size == 0),
-            ("willRelease", MemoryLayout<WillReleaseResult>.size == 0), ("violation", checksAtEnd),
-            ("didPersist", MemoryLayout<DidPersistResult>.size == 0),
-            ("didChange", MemoryLayout<DidChangeResult>.size == 0),
-        ]
     }
 
     /// Whether the checker has its own `violation(of:atEndOf:)`.

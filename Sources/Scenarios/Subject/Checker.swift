@@ -3,7 +3,8 @@ public import Simulator
 
 /// An observer that checks the safety and liveness properties of a custom protocol.
 ///
-/// If the checker lacks a method for its properties, for example because a label is mistyped, no run holds.
+/// A checker conforms to one refinement for each method that it observes events with, such as ``OutputChecker`` and
+/// ``StepChecker``. It does not compile if such a method is missing or mistyped, or if the conformance is missing.
 /// A violation of a property that the checker does not list breaks the run.
 public protocol Checker: Observer {
     init()
@@ -128,6 +129,42 @@ public protocol Checker: Observer {
     mutating func didLose(
         _ reason: LossReason, from: NodeID, to: NodeID, in simulation: borrowing Simulation<Machine>
     ) -> DidLoseResult
+
+    /// Inferred; ``MissingCallback`` if the checker lacks the method.
+    associatedtype WillInjectResult = MissingCallback
+    /// Determines `WillInjectResult`; do not implement it separately.
+    @_disfavoredOverload
+    mutating func willInject(
+        _ message: Machine.Message, by behavior: ByzantineBehavior, from: NodeID, to: NodeID,
+        in simulation: borrowing Simulation<Machine>
+    ) -> WillInjectResult
+
+    /// Inferred; ``MissingCallback`` if the checker lacks the method.
+    associatedtype TwinDidStepResult = MissingCallback
+    /// Determines `TwinDidStepResult`; do not implement it separately.
+    @_disfavoredOverload
+    mutating func twinDidStep(
+        _ effects: borrowing Outbox<Effect<Machine>>, at node: NodeID, in simulation: borrowing Simulation<Machine>
+    ) -> TwinDidStepResult
+
+    /// Whether the checker conforms to ``OutputChecker``; do not implement it.
+    static var observesOutputs: Bool { get }
+    /// Whether the checker conforms to ``StepChecker``; do not implement it.
+    static var observesSteps: Bool { get }
+    /// Whether the checker conforms to ``HostChecker``; do not implement it.
+    static var observesHosts: Bool { get }
+    /// Whether the checker conforms to ``InputChecker``; do not implement it.
+    static var observesInputs: Bool { get }
+    /// Whether the checker conforms to ``ReleaseChecker``; do not implement it.
+    static var observesReleases: Bool { get }
+    /// Whether the checker conforms to ``StorageChecker``; do not implement it.
+    static var observesStorage: Bool { get }
+    /// Whether the checker conforms to ``LossChecker``; do not implement it.
+    static var observesLosses: Bool { get }
+    /// Whether the checker conforms to ``InjectionChecker``; do not implement it.
+    static var observesInjections: Bool { get }
+    /// Whether the checker conforms to ``TwinChecker``; do not implement it.
+    static var observesTwins: Bool { get }
 }
 
 extension Checker {

@@ -35,8 +35,8 @@ extension BasicRun {
         }
         return UntestedReason(
             "\(Tested.name) has no safety property, and no assertion was evaluated",
-            "give the subject a nested \"struct PropertyChecker: Checker\" with \"properties\", under exactly "
-                + "these names, or call \"outbox.always\"")
+            "give the subject a nested \"struct PropertyChecker: OutputChecker\" with \"properties\", under "
+                + "exactly these names, or call \"outbox.always\"")
     }
 
     private var activity: RunActivity {
@@ -50,7 +50,7 @@ extension BasicRun {
         if observed.isSubset(of: [.hostChange, .loss]), activity.contains(.output) {
             return UntestedReason(
                 "the checker has no method that sees the outputs or the steps of the nodes",
-                "implement \(Tested.PropertyChecker.didOutputSignature) with exactly these labels and types, even if "
+                "conform it to OutputChecker, and implement \(Tested.PropertyChecker.didOutputSignature), even if "
                     + "it is empty")
         }
         if let reason = idleSystemReason { return reason }
@@ -64,7 +64,7 @@ extension BasicRun {
         let missing = awaited.filter { relevant.contains($0.event) }.map { $0.text }.joined(separator: " or ")
         return UntestedReason(
             "the checker had nothing to check: no node \(missing)",
-            "add a workload or a fault that causes it; a checker of state needs exactly didStep(_:at:in:)")
+            "add a workload or a fault that causes it; a checker of state is a StepChecker")
     }
 
     /// Why any property would have held, because the system did no work.
@@ -110,8 +110,8 @@ extension Checker {
     static var missingCallbacks: UntestedReason {
         UntestedReason(
             "no method of the checker has a signature that Checker calls",
-            "implement \(didOutputSignature), or didStep(_:at:in:) or another method of Observer, with exactly these "
-                + "labels and types")
+            "conform it to OutputChecker and implement \(didOutputSignature), or to StepChecker or another "
+                + "refinement of Checker")
     }
 
     /// The reason why no eventual property is tested unless ``checksAtEnd``.

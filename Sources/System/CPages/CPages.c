@@ -163,6 +163,14 @@ static const unsigned char process_server[] = {
 #embed "../../Harness/Programs/ProcessStarter/server.py"
 };
 
+// The workflow that both get, and the steps with which it builds a package instead of mesh.
+static const unsigned char workflow_fuzz[] = {
+#embed "../../Harness/Campaigns/Workflow/fuzz.yml"
+};
+static const unsigned char workflow_build_package[] = {
+#embed "../../Harness/Campaigns/Workflow/build-package.yml"
+};
+
 #define FILE_OF(name, bytes) { name, bytes, sizeof bytes }
 
 static const page_file files[] = {
@@ -217,6 +225,8 @@ static const page_file files[] = {
     FILE_OF("process/start", process_start),
     FILE_OF("process/adapter.py", process_adapter),
     FILE_OF("process/server.py", process_server),
+    FILE_OF("workflow/fuzz.yml", workflow_fuzz),
+    FILE_OF("workflow/build-package.yml", workflow_build_package),
 };
 
 page_file page_file_at(size_t place) {

@@ -116,7 +116,7 @@ import MeshHarness
         return true
     }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: OutputChecker {
         typealias Machine = Paxos
 
         static let agreement = Property("agreement", "only one value is chosen")

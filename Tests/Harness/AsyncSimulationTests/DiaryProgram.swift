@@ -45,7 +45,7 @@ struct DiaryProgram: Program {
         }
     }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: OutputChecker {
         typealias Machine = ProgramMachine<DiaryProgram>
 
         static let short = Property("empty-diary", "a node starts with an empty disk")

@@ -6,7 +6,7 @@ import Simulator
 /// Checks that hubs keep networks apart, and that they connect each network once faults have ended.
 ///
 /// It assumes that all hubs are running at the end. How many peers a client is introduced to is not checked.
-struct HubChecker: Checker {
+struct HubChecker: StepChecker {
     typealias Machine = SimulatedHubNode
 
     static let isolation = Property(

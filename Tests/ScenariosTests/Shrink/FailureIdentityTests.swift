@@ -6,7 +6,7 @@ import Testing
 @Suite("The failure that shrinking preserves")
 struct FailureIdentityTests {
     /// Reports a violation at 3 s, from one line if a node has crashed and from another if none has.
-    struct TwoChecks: Checker {
+    struct TwoChecks: HostChecker, InputChecker {
         typealias Machine = Relay
 
         static var properties: [Property] { [Property("two-checks", "neither check fails")] }

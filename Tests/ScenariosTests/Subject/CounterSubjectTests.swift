@@ -35,7 +35,7 @@ extension Counter: Subject {
     static var name: StaticString { "counter" }
     static func makeMachine(_ plan: NodePlan<NoSettings>) -> Counter { Counter() }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: OutputChecker {
         typealias Machine = Counter
 
         static let small = Property("small-numbers", "no node counts beyond 30")

@@ -23,17 +23,16 @@ private struct Mistyped: Lenient {
     func willStep(_ input: borrowing Input<Echo>, on node: NodeID, in simulation: borrowing World) {}
     func didStep(_ effects: borrowing Outbox<Effect<Echo>>, at node: NodeID) {}
     func willRelease(_ effect: Echo.Output, at node: NodeID, in simulation: borrowing World) {}
-    func didPersist(at node: NodeID, in simulation: borrowing World) -> Bool { true }
     func violation(of property: Property, atEnd simulation: borrowing World) -> Violation? { nil }
 }
 
-private struct MistypedEnd: Lenient {
+private struct MistypedEnd: Lenient, OutputChecker {
     static var eventualProperties: [Property] { [live] }
     func didOutput(_ output: Echo.Output, _ context: EventContext) {}
     func violation(of property: Property, atEnd simulation: borrowing World) -> Violation? { nil }
 }
 
-private struct MistypedEventual: Lenient {
+private struct MistypedEventual: Lenient, OutputChecker {
     static var eventualProperties: [String] { ["live"] }
     func didOutput(_ output: Echo.Output, _ context: EventContext) {}
     func violation(of property: Property, atEndOf simulation: borrowing World) -> Violation? { nil }
@@ -46,39 +45,39 @@ private struct AllMistyped: Checker {
     func didOutput(_ output: Echo.Output, at context: EventContext) {}
 }
 
-private struct HalfMistyped: Lenient {
+private struct HalfMistyped: Lenient, HostChecker {
     func didOutput(_ output: Echo.Output, at context: EventContext) {}
     func didChange(_ change: HostChange, at node: NodeID, in simulation: borrowing World) {}
 }
 
-private struct OfOutputs: Lenient {
+private struct OfOutputs: Lenient, OutputChecker {
     static var eventualProperties: [Property] { [live] }
     func didOutput(_ output: Echo.Output, _ context: EventContext) {}
     func violation(of property: Property, atEndOf simulation: borrowing World) -> Violation? { nil }
 }
 
-private struct OfInputs: Lenient {
+private struct OfInputs: Lenient, InputChecker {
     func willStep(_ input: borrowing Input<Echo>, at node: NodeID, in simulation: borrowing World) {}
 }
 
-private struct OfSteps: Lenient {
+private struct OfSteps: Lenient, StepChecker {
     func didStep(_ effects: borrowing Outbox<Effect<Echo>>, at node: NodeID, in simulation: borrowing World) {}
 }
 
-private struct OfReleases: Lenient {
+private struct OfReleases: Lenient, ReleaseChecker {
     func willRelease(_ effect: borrowing Effect<Echo>, at node: NodeID, in simulation: borrowing World) {}
 }
 
-private struct OfRecords: Lenient {
+private struct OfRecords: Lenient, StorageChecker {
     func didPersist(at node: NodeID, in simulation: borrowing World) {}
 }
 
-private struct OfLosses: Lenient {
+private struct OfLosses: Lenient, LossChecker {
     func didLose(_ reason: LossReason, from: NodeID, to: NodeID, in simulation: borrowing World) {}
 }
 
 /// Rejects every output, under a property that it forgets to declare.
-private struct Undeclared: Checker {
+private struct Undeclared: OutputChecker {
     typealias Machine = Echo
     static var propertys: [Property] { [safe] }
     var violations: [Violation] = []

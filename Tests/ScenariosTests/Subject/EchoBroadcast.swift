@@ -62,7 +62,7 @@ struct EchoBroadcast: StateMachine, Subject {
         for node in plan.nodes { outbox.send(message, to: node) }
     }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: ReleaseChecker {
         typealias Machine = EchoBroadcast
         static var properties: [Property] { [Property("agreement", "honest nodes deliver one value in each slot")] }
         var violations: [Violation] = []

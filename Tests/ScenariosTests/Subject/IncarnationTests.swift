@@ -74,7 +74,7 @@ extension IncarnationProbe: Subject {
     }
 
     /// Checks that no two incarnations sample the same numbers.
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: OutputChecker {
         typealias Machine = IncarnationProbe
 
         static let fresh = Property("fresh-numbers", "no start draws the numbers of another")

@@ -78,7 +78,7 @@ private struct ForgetfulPaxos: StateMachine, Subject {
         outbox.output(value)
     }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: OutputChecker {
         typealias Machine = ForgetfulPaxos
         static var properties: [Property] { [Property("agreement", "all nodes decide the same value")] }
         static var eventualProperties: [Property] { [Property("termination", "some node decides")] }

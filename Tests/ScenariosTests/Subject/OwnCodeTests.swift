@@ -61,7 +61,7 @@ private enum CheckedAtEnd: Subject {
     static var name: StaticString { "own" }
     static func makeMachine(_ plan: NodePlan<NoSettings>) -> Machine { UptimeWriter() }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: StorageChecker {
         typealias Machine = CheckedAtEnd.Machine
         static let late = Property("late", "it is false at the end")
         static var properties: [Property] { [late] }
@@ -95,7 +95,7 @@ private struct Unevaluated: StateMachine, Subject {
         }
     }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: InputChecker {
         typealias Machine = Unevaluated
         static let neverReported = Property("never-reported", "no code reports it")
         static var properties: [Property] { [neverReported] }

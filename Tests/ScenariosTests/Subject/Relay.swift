@@ -115,7 +115,7 @@ struct RelaySettings: FieldCodable {
 }
 
 /// Counts copies, and checks that none goes to the head.
-struct RelayChecker: Checker {
+struct RelayChecker: InputChecker {
     typealias Machine = Relay
 
     static var properties: [Property] { [Property("relay-no-echo", "the head gets no copy")] }

@@ -114,8 +114,7 @@ extension CommandLineTool {
         if ExternalCallLog.report() { return .notDeterministic }
         if status == .success, Interruption.hasOccurred {
             Terminal.error("interrupted")
-            // Ctrl-C is a regular way to end a campaign, whose finished runs then decide the status.
-            return subcommand.name == FuzzSubcommand.definition.name ? .success : .interrupted
+            return .interrupted
         }
         return status == .failure && ContractViolation.hasOccurred ? .contractViolation : status
     }

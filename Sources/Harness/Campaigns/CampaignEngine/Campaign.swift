@@ -140,7 +140,7 @@ package struct Campaign {
     /// The record so far.
     private var record: CampaignRecord {
         let part = CampaignRecord.Part(
-            shard: settings.shard.index + 1, indices: main.indices, isComplete: main.hasEnded)
+            shard: settings.shard.index + 1, indices: main.indices, isComplete: regressions.hasEnded && main.hasEnded)
         return CampaignRecord(
             build: Build.fingerprint, plan: plan, parts: [part],
             milliseconds: UInt64((earlierTime + (ContinuousClock.now - start)) / .milliseconds(1)),

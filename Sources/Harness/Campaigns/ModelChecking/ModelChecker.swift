@@ -16,7 +16,7 @@ package enum ModelChecker {
     ) throws(ExploreRefusal) -> ExploreResult {
         let plan = try ExplorePlan(subject, scenario, options)
         let model = try SubjectModel<Tested>(plan, options)
-        let declarationError = Tested.declarationError ?? scenario.cluster.custom?.declarationError
+        let declarationError = Tested.declarationError
         var search = Search(model, options)
         var interruption: Search.Interruption?
         do { try search.run(shouldContinue: shouldContinue) } catch { interruption = error }

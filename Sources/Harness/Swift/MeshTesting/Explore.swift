@@ -3,7 +3,6 @@ public import MeshCore
 import MeshPages
 import ModelChecking
 public import Scenarios
-import SourceAudit
 import Simulator
 public import Testing
 
@@ -54,7 +53,7 @@ public func explore<Tested: Subject>(
     options.memoryBytes = memoryBytes
     unsafe set_present_run("explore(\(Tested.self).self, ...)")
     defer { set_present_run(nil) }
-    let result = try ModelChecker.explore(subject, SourceAudit.applied(to: scenario, of: subject), options)
+    let result = try ModelChecker.explore(subject, scenario, options)
     if let counterexample = result.counterexample {
         let (violation, scenario) = (counterexample.violation, counterexample.scenario)
         let page = ViewPage(BasicRun<Tested>(scenario, seed: scenario.seeds[0]))

@@ -2,7 +2,6 @@ import CPresentRun
 import FaultSearch
 public import MeshCore
 public import Scenarios
-import SourceAudit
 public import Testing
 
 /// Runs generated scenarios in a test, and records an issue for each distinct failure.
@@ -43,8 +42,7 @@ public func fuzz<Tested: Subject>(
             electionTime = .some(measured)
             return measured
         }
-        let scenario: Scenario = SourceAudit.applied(
-            to: pinned?.applied(to: generated, seed: seed) ?? generated, of: subject)
+        let scenario: Scenario = pinned?.applied(to: generated, seed: seed) ?? generated
         let branches: [ExploredBranch] = branches(of: scenario, subject, seed: seed)
         guard !recordExternalCalls(Tested.self, atEnd: seed == seeds.upperBound, sourceLocation) else { return }
         if let report = branches.first?.report {
@@ -77,7 +75,6 @@ public func fuzz<Tested: Subject>(
         basis.add(counts.filter { $0.runs >= min(counts[0].runs, VerdictBasis.sampleSize) })
         lines = basis.excesses
         let isCustom = Tested.vocabulary.custom != nil
-        if isCustom { properties += SourceAudit.unevaluated(of: subject, besides: tally.marks.map(\.text)) }
         var evidence = CampaignEvidence(properties, isOwnCode: isCustom)
         for mark in tally.marks {
             evidence.add(mark: mark.text, evaluations: mark.asked, isSatisfied: mark.first != nil, isOwnCode: isCustom)

@@ -3,7 +3,6 @@ public import MeshCore
 import MeshPages
 public import Scenarios
 import Simulator
-import SourceAudit
 public import Testing
 
 /// Runs a scenario with many seeds in a test, and records an issue for the first seed that fails.
@@ -48,7 +47,7 @@ public func simulate<Tested: Subject>(
     for (index, cell) in cells.enumerated() {
         for seed in seeds {
             unsafe set_present_run("simulate(\(Tested.self).self, ..., seeds: \(seed)...\(seed))")
-            var run = BasicRun<Tested>(SourceAudit.applied(to: cell, of: subject), seed: seed)
+            var run = BasicRun<Tested>(cell, seed: seed)
             while !run.advance(events: 100_000) {}
             let report = run.report
             let isLast = seed == seeds.upperBound && index == cells.count - 1

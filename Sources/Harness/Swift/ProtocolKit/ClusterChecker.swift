@@ -4,7 +4,7 @@ public import Scenarios
 public import Simulator
 
 /// The checker that evaluates the closures of a ``PropertySubject``.
-public struct ClusterChecker<Tested: ClusterPropertySource>: Checker {
+public struct ClusterChecker<Tested: ClusterPropertySource>: StepChecker, HostChecker, StorageChecker {
     public typealias Machine = Tested.Machine
 
     /// The first violation of each safety property.

@@ -8,7 +8,7 @@ package import Simulator
 ///
 /// Delivery is checked only in calm periods, which begin 10 s after a node has started or stopped, a packet was lost,
 /// or a link has failed. What the DHT and the vault return outside calm periods is not checked.
-package struct RoomChecker: Checker {
+package struct RoomChecker: StepChecker, HostChecker, LossChecker {
     package typealias Machine = SimulatedTab
 
     package static var admission: Property {

@@ -8,7 +8,7 @@ package import Simulator
 ///
 /// A node is Byzantine from its first step as a twin, under a Byzantine fault or once its disk has lost a vote. With
 /// more than (n - 1) / 3 of them, the checker reports what breaks, and otherwise that the run is inconclusive.
-package struct BFTChecker: Checker {
+package struct BFTChecker: StepChecker, HostChecker, InputChecker, ReleaseChecker, InjectionChecker {
     package typealias Machine = Twins<SimulatedBFT>
 
     package static var properties: [Property] {

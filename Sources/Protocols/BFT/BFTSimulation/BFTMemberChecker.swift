@@ -3,7 +3,7 @@ package import Scenarios
 package import Simulator
 
 /// Checks what honest nodes believe about honest ones, whatever the others tell them.
-package struct BFTMemberChecker: Checker {
+package struct BFTMemberChecker: StepChecker, InputChecker {
     package typealias Machine = SimulatedBFTMember
 
     static var state: Property {

@@ -7,7 +7,7 @@ package import Simulator
 ///
 /// Texts, lists and counters that were reset are only compared between nodes, not with the model. Presence is not
 /// checked. Durability is not checked after a disk has been wiped.
-package struct ChannelChecker: Checker {
+package struct ChannelChecker: StepChecker, HostChecker, ReleaseChecker, InjectionChecker, TwinChecker {
     package typealias Machine = SimulatedChannelNode
 
     package static var equality: Property {

@@ -7,7 +7,7 @@ package import Simulator
 /// Checks the DHT's safety properties against the requests that clients made and the records that nodes wrote.
 ///
 /// It checks nothing that a Byzantine node stores or reports. ``DHTProperties`` lists the conditions of each property.
-package struct DHTChecker: Checker {
+package struct DHTChecker: StepChecker, HostChecker, InputChecker, ReleaseChecker, InjectionChecker {
     package typealias Machine = SimulatedDHT
 
     /// A request that has not ended.

@@ -8,7 +8,7 @@ package import Simulator
 /// Evictions and messages are checked only in calm periods, which begin 10 s after a node has started or stopped, a
 /// message to a running node was lost or made up by a Byzantine node, or a link has timed out. The length of routes is
 /// not checked.
-package struct OverlayChecker: Checker {
+package struct OverlayChecker: StepChecker, HostChecker, LossChecker, InjectionChecker {
     package typealias Machine = SimulatedOverlayNode
 
     package static var degree: Property {

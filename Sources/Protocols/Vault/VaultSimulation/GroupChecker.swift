@@ -5,7 +5,7 @@ package import Scenarios
 package import Simulator
 
 /// Checks who can read the messages of a group, with all keys that any node has ever read, and whose are accepted.
-package struct GroupChecker: Checker {
+package struct GroupChecker: OutputChecker {
     package typealias Machine = SimulatedGroupMember
 
     static var secrecy: Property {

@@ -98,7 +98,7 @@ extension SimulatedRegionMember: Subject {
 }
 
 /// Checks the moves to regions against the replicas of some ids.
-package struct RegionChecker: Checker {
+package struct RegionChecker: StepChecker, StorageChecker {
     package typealias Machine = SimulatedRegionMember
 
     static var oneMove: Property {

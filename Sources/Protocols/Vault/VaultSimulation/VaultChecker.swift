@@ -11,7 +11,7 @@ package import Simulator
 ///
 /// A Byzantine node's results are not checked, and its writes may take effect at any time. Once it may have concealed a
 /// record, reads may be stale and revocations may be missed, as the vault's threat model says.
-package struct VaultChecker: Checker {
+package struct VaultChecker: OutputChecker, StepChecker, HostChecker, InjectionChecker, TwinChecker {
     package typealias Machine = SimulatedVaultNode
 
     package private(set) var violations: [Violation] = []

@@ -139,6 +139,21 @@ struct NewTests {
         }
     }
 
+    @Test("Each kind of starter gets a sharded workflow that builds and fuzzes its own subject")
+    func workflows() throws {
+        try withFolder { folder in
+            #expect(try MeshCommand.run(["new", "craq"], folder: folder).status == 0)
+            #expect(try MeshCommand.run(["new", "shop", "--process"], folder: folder).status == 0)
+            let package = try text("craq/.github/workflows/fuzz.yml", in: folder)
+            #expect(package.contains("SUBJECT: --profile craq\n") && package.contains("--product craq "))
+            #expect(!package.contains("MESH_") && !package.contains("sysctl"))
+            for part in ["--shard ", "fuzz merge ", "replay \"$file\""] { #expect(package.contains(part)) }
+            let template = try text("deploy/github/fuzz.yml", in: MeshCommand.root)
+            let program = try text("shop/.github/workflows/fuzz.yml", in: folder)
+            #expect(program == template.replacing("--profile all", with: "shop.mesh"))
+        }
+    }
+
     @Test("An installed mesh copies its sources into the package, or pins its commit for a URL")
     func installed() throws {
         try withFolder { folder in

@@ -174,29 +174,29 @@ struct FuzzCommandTests {
         }
     }
 
-    @Test("Ctrl-C ends a campaign with a report of what was done")
+    @Test("A campaign that a signal ends reports what was done, and passes neither by itself nor in a merge")
     func interrupted() throws {
         try Self.inFolder { folder in
             let process = Process()
             process.executableURL = MeshCommand.executable
-            process.arguments = ["fuzz", "--time", "120s", "--profile", "raft", "--junit", folder + "/j.xml"]
+            process.arguments =
+                ["fuzz", "--time", "120s", "--profile", "raft", "--json"] + ["--junit", "j.xml", "--out", "out"]
             process.currentDirectoryURL = URL(fileURLWithPath: folder)
             let output = Pipe()
             process.standardOutput = output
             try process.run()
             Thread.sleep(forTimeInterval: 4)
-            process.interrupt()
+            process.terminate()
             let text = String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
             process.waitUntilExit()
-            #expect(process.terminationReason == .exit)
-            // On a busy machine, a debug build may not have finished a run yet.
-            let hasPassed = !text.contains("no run was made")
-            #expect(process.terminationStatus == (hasPassed ? 0 : 130), "\(text)")
-            #expect(text.contains("stopped early"))
-            #expect(text.contains("campaign digest"))
+            #expect(process.terminationReason == .exit && process.terminationStatus == 130, "\(text)")
+            #expect(text.contains("\"verdict\":\"unknown\"") && text.contains("\"is_complete\":false"), "\(text)")
+            #expect(text.contains("campaign_digest"))
             let junit = try String(contentsOfFile: folder + "/j.xml", encoding: .utf8)
             #expect(
                 junit.contains("stopped early") && junit.contains("<error ") && !junit.contains("no promise breaks"))
+            let merged = try MeshCommand.run(["fuzz", "merge", folder + "/out"])
+            #expect(merged.status == 3 && merged.output.contains("runs are missing"), "\(merged)")
         }
     }
 

@@ -49,7 +49,7 @@ struct Courier: StateMachine, Subject {
         }
     }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: OutputChecker {
         typealias Machine = Courier
 
         static var properties: [Property] { [Property("ascending", "no number overtakes"), Property("gapless", "")] }

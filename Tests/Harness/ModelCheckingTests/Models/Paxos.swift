@@ -105,7 +105,7 @@ struct Paxos: StateMachine, Subject {
         return true
     }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: OutputChecker {
         typealias Machine = Paxos
 
         static let agreement = Property("agreement", "only one value is chosen")

@@ -56,7 +56,7 @@ struct RandomProtocol: StateMachine, Subject {
         for node in nodes { outbox.send(Message(value: choice(5, of: 3), hops: message.hops - 1), to: node) }
     }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: OutputChecker {
         typealias Machine = RandomProtocol
 
         static let order = Property("order", "the outputs 0, 1 and 0 never follow each other")

@@ -38,7 +38,7 @@ struct Stopwatch: StateMachine, Subject {
         }
     }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: OutputChecker {
         typealias Machine = Stopwatch
 
         static var properties: [Property] { [Property("positive", "the output is not zero")] }

@@ -66,7 +66,7 @@ struct TwoPhase: StateMachine, Subject {
         for node in resources { outbox.send(next == .committed ? .commit : .abort, to: node) }
     }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: OutputChecker {
         typealias Machine = TwoPhase
 
         static let consistency = Property("consistent", "no resource manager commits while another aborts")
@@ -102,7 +102,7 @@ enum InspectedTwoPhase: Subject {
     static var name: StaticString { "two-phase" }
     static func makeMachine(_ plan: NodePlan<TwoPhase.Settings>) -> TwoPhase { TwoPhase.makeMachine(plan) }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: StepChecker {
         typealias Machine = TwoPhase
 
         static var properties: [Property] { TwoPhase.PropertyChecker.properties }

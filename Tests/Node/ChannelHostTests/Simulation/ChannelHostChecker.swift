@@ -4,7 +4,7 @@ import Scenarios
 import Simulator
 
 /// Checks what the operators and the applications of channel hosts see.
-struct ChannelHostChecker: Checker {
+struct ChannelHostChecker: OutputChecker, InputChecker {
     typealias Machine = SimulatedChannelHost
 
     static var noFork: Property { Property("host-no-fork", "no node reuses the numbers of its lost edits") }

@@ -19,7 +19,7 @@ enum NewSubcommand {
         ],
         details: """
             Creates the folder NAME with a small key-value store as a state machine, the few lines that register it,
-            two scenarios, a test and a GitHub workflow. Scenarios select the protocol with "run NAME". The
+            two scenarios, a test and GitHub workflows. Scenarios select the protocol with "run NAME". The
             package's executable has all simulation commands of mesh. It needs Swift 6.3.
 
             By default, an installed mesh copies its sources and prebuilt libraries to NAME/Vendor/mesh, and a mesh
@@ -29,6 +29,8 @@ enum NewSubcommand {
 
             With --process, the folder tests an unmodified program in any language instead. It has a scenario, a
             start script, an adapter and a sample server for your program to replace. They need only Python.
+
+            In both cases, .github/workflows/fuzz.yml fuzzes each pull request, and each night on four machines.
             """,
         exitStatuses: [
             .success: "the package was created",
@@ -58,6 +60,7 @@ enum NewSubcommand {
             try Files.makeFolder(PathName(path).openFolder)
             try Files.write(Array(dependency.substituted(name.substituted(file.text)).utf8), to: path)
         }
+        try FuzzWorkflow(package: name).write(into: name.word)
         var duration = "; the first build takes minutes"
         if case .vendored(let sources) = dependency {
             let copy = "\(name.word)/\(Dependency.vendorFolder)"
@@ -90,11 +93,13 @@ enum NewSubcommand {
             let text = name.substituted(file.text).replacing(/date "[-0-9]+"/, with: date)
             try Files.write(Array(text.utf8), to: "\(name.word)/\(name.substituted(file.path))")
         }
+        try FuzzWorkflow(program: name).write(into: name.word)
         Terminal.print(
             """
             \(name.word)/ tests a sample server with a deliberate bug. Find it:
               mesh replay \(name.word)/\(name.word).mesh
             Then start your own program in \(name.word)/start, and call it in \(name.word)/adapter.py.
+            To fuzz it on GitHub, set MESH_REPOSITORY in \(name.word)/\(FuzzWorkflow.path).
             """)
         return .success
     }

@@ -27,7 +27,7 @@ extension BasicDebugger: ErasedDebugger {
 extension Scenario {
     func debugger(seed: UInt64) -> any ErasedDebugger {
         func debugger<Tested: Subject>(of _: Tested.Type) -> any ErasedDebugger {
-            BasicDebugger<Tested>(audited, seed: seed)
+            BasicDebugger<Tested>(self, seed: seed)
         }
         return debugger(of: kind.subject)
     }

@@ -82,7 +82,7 @@ enum ExploreSubcommand {
             defer { line.clear() }
             result = try ReproCommand("mesh explore \(path.shellWord)").during {
                 Result { () throws(ExploreRefusal) in
-                    try ModelChecker.explore(subject, file.scenario.audited, options) { statistics in
+                    try ModelChecker.explore(subject, file.scenario, options) { statistics in
                         line.show { "\(file.path): \(text(of: statistics, after: $0))" }
                         return !stop.isRaised && limit.map { line.elapsed < $0 } ?? true
                     }

@@ -1,7 +1,6 @@
 package import CommandSupport
 package import MeshCore
 package import Scenarios
-import SourceAudit
 
 /// The result of a campaign, from one process or merged from several.
 package struct CampaignOutcome {
@@ -110,10 +109,6 @@ package struct CampaignOutcome {
         var lines = record.properties
         if let subject = record.plan.profile.flatMap(ScenarioProfile.customSubject) {
             lines += subject.ungeneratedProperties
-            // A failure can end every run before it reaches the rest of the code.
-            if record.campaign.broken == 0 {
-                lines += SourceAudit.unevaluated(of: subject, besides: record.campaign.marks.map(\.text))
-            }
         }
         var evidence = CampaignEvidence(lines, isOwnCode: testsOwnCode)
         let prefixes = testsOwnCode ? [""] : SubjectCatalog.current.external.compactMap(\.markPrefix)
@@ -130,16 +125,13 @@ package struct CampaignOutcome {
         record.plan.profile.map(ScenarioProfile.isCustom) ?? !SubjectCatalog.current.customSubjects.isEmpty
     }
 
-    /// Whether planned runs are missing; an interruption ends a campaign as a time limit does, so it leaves none.
-    package var lacksRuns: Bool { !isComplete && !wasStopped }
-
     /// The verdict of the campaign, from which the summary, the JSON, the JUnit report and the status are derived.
     package var verdict: Verdict { basis.verdict }
 
     private var basis: VerdictBasis {
         var basis = VerdictBasis(
             hasFailure: record.campaign.broken + record.regressions.broken > 0 || !missedMarks.isEmpty,
-            hasPass: neverDecided.isEmpty, lacksResult: lacksRuns, maxUnknown: maxUnknown)
+            hasPass: neverDecided.isEmpty, lacksResult: !isComplete, maxUnknown: maxUnknown)
         basis.add(runCounts)
         if !timedOutRuns.isEmpty { basis.addAbandonedRun() }
         for file in untested {
@@ -164,7 +156,7 @@ package struct CampaignOutcome {
         if verdict == .broken { return "failures found" }
         if !record.nondeterministicRuns.isEmpty { return "some runs are not deterministic" }
         if isEmptyShard, verdict == .held { return "this shard has no runs" }
-        if verdict == .held || (neverDecided.isEmpty && lacksRuns) {
+        if verdict == .held || (neverDecided.isEmpty && !isComplete) {
             return knownRuns.isEmpty ? "nothing failed" : "only known failures"
         }
         if neverDecided.isEmpty {

@@ -2,7 +2,6 @@ import FaultSearch
 package import MeshCore
 package import Scenarios
 package import Simulator
-import SourceAudit
 
 /// Creates type-erased runs and explorations for the protocol that a scenario names.
 extension Scenario {
@@ -12,9 +11,6 @@ extension Scenario {
         let subject = subject
         return SubjectCatalog.current.customSubjects.contains { $0 == subject }
     }
-
-    /// The scenario with what the source of the user's protocol declares in vain.
-    package var audited: Scenario { runsOwnSwiftCode ? SourceAudit.applied(to: self, of: subject) : self }
 
     /// Prepares a run.
     ///
@@ -28,7 +24,7 @@ extension Scenario {
     ) -> any ErasedRun {
         func run<Tested: Subject>(of _: Tested.Type) -> any ErasedRun {
             BasicRun<Tested>(
-                audited, seed: seed, trace: trace, writesEtcdTrace: writesEtcdTrace, until: limit,
+                self, seed: seed, trace: trace, writesEtcdTrace: writesEtcdTrace, until: limit,
                 countsBytes: countsBytes)
         }
         return run(of: subject)
@@ -36,14 +32,14 @@ extension Scenario {
 
     package func exploration(seed: UInt64, kind: ExplorationKind) -> any ErasedExploration {
         func exploration<Tested: Subject>(of _: Tested.Type) -> any ErasedExploration {
-            BasicExploration<Tested>(audited, seed: seed, kind: kind, branches: ExplorationPlan.branches)
+            BasicExploration<Tested>(self, seed: seed, kind: kind, branches: ExplorationPlan.branches)
         }
         return exploration(of: subject)
     }
 
     func exploration(seed: UInt64, search: AimedSearch) -> any ErasedExploration {
         func exploration<Tested: Subject>(of _: Tested.Type) -> any ErasedExploration {
-            AimedExploration<Tested>(audited, seed: seed, search: search)
+            AimedExploration<Tested>(self, seed: seed, search: search)
         }
         return exploration(of: subject)
     }
@@ -51,7 +47,7 @@ extension Scenario {
     /// Prepares a run that surveys its points.
     func surveyingRun(seed: UInt64) -> any ErasedRun {
         func run<Tested: Subject>(of _: Tested.Type) -> any ErasedRun {
-            BasicRun<Tested>(surveying: audited, seed: seed)
+            BasicRun<Tested>(surveying: self, seed: seed)
         }
         return run(of: subject)
     }

@@ -4,7 +4,7 @@ import Scenarios
 import Simulator
 
 /// Watches the programs and the clients of `run maelstrom`, and checks the history when the clients have finished.
-struct MaelstromChecker: Checker {
+struct MaelstromChecker: OutputChecker, HostChecker, InputChecker, ReleaseChecker, LossChecker {
     typealias Machine = MaelstromMachine
 
     enum Ending {

@@ -9,7 +9,7 @@ import Synchronization
 ///
 /// Of a node that is or was Byzantine, it checks only the contract. It does not check the linearizability of
 /// `workload kv`, which a scenario requests with `always linearizable`.
-struct ExternalChecker: Checker {
+struct ExternalChecker: OutputChecker, StepChecker, HostChecker, ReleaseChecker, InjectionChecker, TwinChecker {
     typealias Machine = ExternalNode
 
     static let contract = Property(

@@ -88,19 +88,19 @@ enum FuzzSubcommand {
             replays the regression corpus in scenarios/regressions.
             One run in twenty is repeated to check determinism, and some in a fresh process. The same seeds give the
             same failures and digest for any --jobs.
-            Ctrl-C ends the campaign early with the usual report, and the verdict of the finished runs.
+            Ctrl-C ends the campaign early with the usual report; it then does not pass.
             "mesh fuzz merge" combines the records of several shards. It counts each run once and lists missing
             runs.
             """,
         exitStatuses: [
-            .success: "no failure was found, and enough runs were decided; also after Ctrl-C, or for an empty shard",
+            .success: "no failure was found, and enough runs were decided; also for an empty shard",
             .failure: "a run failed, or a coverage mark of --marks was not reached",
             .usage: "invalid arguments or files, or reading or writing failed",
             .unknown:
                 "no failure was found, but too many runs are unknown, a line was never tested, or runs are missing",
             .notDeterministic: "a run was not deterministic",
             .contractViolation: "an external program violated the contract",
-            .interrupted: "interrupted by Ctrl-C while the verdict was still unknown",
+            .interrupted: "interrupted by Ctrl-C or SIGTERM before any failure was found",
         ],
         examples: [
             ("mesh fuzz --time 60s --out failures", "all kinds of scenarios for a minute, on every core"),
