@@ -29,7 +29,7 @@ extension Parser {
     }
 
     /// Parses an event of two words if they come next.
-    private mutating func accept(_ phrase: EventPhrase) throws(Scenario.ParseError) -> Scenario.Event? {
+    mutating func accept(_ phrase: EventPhrase) throws(Scenario.ParseError) -> Scenario.Event? {
         expectedWords.append(phrase.first)
         guard isAhead(phrase.first), isAhead(phrase.second, by: 1) else { return nil }
         if let token = current { require(oneOf: phrase.needs, for: token) }

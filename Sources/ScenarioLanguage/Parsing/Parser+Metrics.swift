@@ -35,7 +35,8 @@ extension Parser {
         if isAhead("time"), isAhead("until", by: 1) {
             advance()
             advance()
-            return (.timeUntil(try condition()), .time)
+            let condition = try condition()
+            return (.timeUntil(condition, after: accept("after") ? try startEvent() : nil), .time)
         }
         let first = current
         let statistic = accept(Keywords.statistics)
@@ -51,6 +52,14 @@ extension Parser {
         }
         let per = accept("per") ? try choose(Keywords.divisors, "\"node\" or \"second\"") : nil
         return (.named(name.name, statistic: statistic, per: per), name.unit)
+    }
+
+    /// Parses the event from which a time counts; a bound after `leader changes` belongs to that time.
+    private mutating func startEvent() throws(Scenario.ParseError) -> Scenario.Event {
+        for phrase in Parser.eventPhrases where phrase.event == .leaderChanges {
+            if let event = try accept(phrase) { return event }
+        }
+        return try event()
     }
 
     /// Parses a comparison, such as `elections <= 12`.

@@ -88,8 +88,10 @@ extension Scenario {
         /// A metric of the vocabulary: `elections`, `messages per node`, `p99 commit latency`.
         case named(Bytes, statistic: Statistic?, per: Divisor?)
 
-        /// The time from the first `set`, `propose` or fault of the timeline until a condition is true.
-        case timeUntil(Condition)
+        /// The time until a false condition becomes true: `time until converged after heal`.
+        ///
+        /// It counts from the last occurrence of the event, and without one from the end of the last fault.
+        case timeUntil(Condition, after: Event? = nil)
     }
 
     /// A summary of many samples.
@@ -263,9 +265,11 @@ extension Scenario.Comparison {
 extension Scenario.Metric {
     func coded<Coder: StatementCoder>(by c: inout Coder) throws(Coder.Failure) -> Scenario.Metric {
         switch self {
-        case .timeUntil(let condition):
+        case .timeUntil(let condition, var event):
             try c.words("time until")
-            return try .timeUntil(c.condition(condition))
+            let condition = try c.condition(condition)
+            if try c.option("after", event != nil) { event = try c.event(event ?? .allClear) }
+            return .timeUntil(condition, after: event)
         case .named(let name, let statistic, let per):
             if let statistic { try c.words(Keywords.word(statistic, in: Keywords.statistics)) }
             try c.words(name)

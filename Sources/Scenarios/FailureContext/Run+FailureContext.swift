@@ -28,7 +28,7 @@ extension BasicRun {
         case .atEnd(let condition):
             return failureContext(for: condition) + writesUntilTheEnd(condition) + activeFaultContext
         case .compares(let comparison):
-            guard case .timeUntil(let condition) = comparison.metric else { return activeFaultContext }
+            guard case .timeUntil(let condition, _) = comparison.metric else { return activeFaultContext }
             return failureContext(for: condition) + activeFaultContext
         case .always, .failure:
             // Steps stop the nodes' clocks, which is no fault.

@@ -19,8 +19,6 @@ struct RecordedEvents: Sendable {
     private var entries: [Entry] = []
     private var nextIndex = 0
     var incarnations: [Incarnation]
-    /// The keys that the timeline set or deleted, for which no node has reported the write yet.
-    var awaitedKeys: [Bytes] = []
     /// For each node, the first input after which the machine diverged from the recording.
     var differences: [ReplayDivergence] = []
 

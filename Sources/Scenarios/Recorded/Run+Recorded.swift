@@ -77,26 +77,8 @@ extension Run {
         simulation.replay(
             input, to: entry.node, at: entry.time, local: local, into: &incarnation.digest, observing: &observers)
         incarnation.count += 1
-        if case .command(.gossip(let command)) = input { noteWrite(command, at: entry.time) }
         recorded?.incarnations[index] = incarnation
         if !matchesRecording(incarnation) { recordDivergence(entry, Self.text(of: input)) }
-    }
-
-    /// Starts measuring the convergence of a key that the timeline sets or deletes, once a node performs the write.
-    mutating func beginConvergence(of key: Bytes) {
-        if recorded == nil { convergenceStarts.append(simulation.now) } else { recorded?.awaitedKeys.append(key) }
-    }
-
-    private mutating func noteWrite(_ command: Gossip.Command, at time: Instant) {
-        switch command {
-        case .set(let key, _), .setExpiring(let key, _, for: _), .delete(let key):
-            guard let index = recorded?.awaitedKeys.firstIndex(of: key) else { return }
-            recorded?.awaitedKeys.remove(at: index)
-            convergenceStarts.append(time)
-            updateWaiting()
-        // A timeline sets one key at a time.
-        case .setAll, .subscribe, .unsubscribe, .addPeer, .addNearPeer, .removePeer, .reconcile: break
-        }
     }
 
     private static func text(of input: Input<MeshNode>) -> String {

@@ -336,6 +336,8 @@ extension BenchTests {
         try MeshCommand.withFile(Self.varied.replacing("bytes per node", with: "election time")) { path in
             let output = try MeshCommand.run("bench", path, "--seeds", "1").output
             #expect(output.contains("election time: no run reached it"))
+            let csv = try MeshCommand.run("bench", path, "--seeds", "1", "--csv", "-").output
+            #expect(csv.contains("1 of 1 runs have no value: no protocol of this cluster has"))
         }
         // Where every message is lost nobody hears of it.
         let late = Self.varied.replacing("loss 0%, 30%", with: "loss 0%, 100%")

@@ -43,7 +43,7 @@ struct ChannelHostScenarioTests {
         for seed in try #require(UInt64(bounds[0]))...#require(UInt64(bounds[1])) {
             let scenario = try SimulatedChannelHost.generateScenario(seed: seed)
             let result = report(scenario, seed: seed)
-            #expect(result.verdict == .held, "seed \(seed) is \(summary(of: result))\n\(scenario)")
+            #expect(result.verdictOfTestedLines == .held, "seed \(seed) is \(summary(of: result))\n\(scenario)")
         }
     }
 
@@ -55,7 +55,7 @@ struct ChannelHostScenarioTests {
         ]
         let properties = ["always host-true-warnings", "always host-whole", "at end: n2 recovered == yes"]
         let result = try report(mix: "closed 100%", timeline, expect: properties)
-        #expect(result.verdict == .held, "\(summary(of: result))")
+        #expect(result.verdictOfTestedLines == .held, "\(summary(of: result))")
     }
 
     @Test("A channel that one node uses survives its disk, and does not return to a node that has deleted it")
@@ -66,7 +66,7 @@ struct ChannelHostScenarioTests {
         ]
         let facts = ["n1 notes == yes", "n2 notes == yes", "n3 notes == no"]
         let result = try report(timeline, expect: facts.map { "at end: \($0)" })
-        #expect(result.verdict == .held, "\(summary(of: result))")
+        #expect(result.verdictOfTestedLines == .held, "\(summary(of: result))")
     }
 
     @Test("The checker finds the edits that are lost with all disks")

@@ -42,7 +42,8 @@ struct RoomScenarioTests {
     private func expectHeld(_ report: Report, _ note: String = "", at location: SourceLocation = #_sourceLocation) {
         let failures = report.outcomes.filter { $0.untested != nil }.map { "\($0)" }
         #expect(
-            report.verdict == .held, "\(note) \(report.violation?.text ?? "") \(failures)", sourceLocation: location)
+            report.verdictOfTestedLines == .held, "\(note) \(report.violation?.text ?? "") \(failures)",
+            sourceLocation: location)
     }
 
     /// `MESH_ROOM_SEEDS=A..B` runs a campaign instead.
@@ -53,7 +54,7 @@ struct RoomScenarioTests {
         for seed in try #require(UInt64(bounds[0]))...#require(UInt64(bounds[1])) {
             let scenario = try SimulatedTab.generateScenario(seed: seed)
             let result = report(scenario, seed: seed)
-            if result.verdict != .held { print("seed \(seed) is \(result.verdict)") }
+            if result.verdictOfTestedLines != .held { print("seed \(seed) is \(result.verdict)") }
             #expect(result.verdict != .broken, "seed \(seed): \(result.violation?.text ?? "")\n\(scenario)")
         }
     }
@@ -136,7 +137,7 @@ struct RoomScenarioTests {
         let rest = "workload kv\n  clients 4  rate 20/s  keys 1  until 30s" + (apart == 1 ? timeline : "")
         let result = try report(
             tabs: 2, seconds: 32, settings: "defect 4", mix: "media 100%", rest, expect: ["always linearizable"])
-        #expect(result.verdict == (apart == 1 ? .broken : .held))
+        #expect(result.verdictOfTestedLines == (apart == 1 ? .broken : .held))
     }
 
     @Test(

@@ -50,6 +50,6 @@ struct BenchmarkScenarioTests {
         // With this seed, lite-long.mesh has a damaged disk and a loss rate near its maximum.
         var run = BasicRun<Tested>(try Scenario.parse(Array(text.utf8), knowing: Tested.vocabulary), seed: 8)
         while !run.advance(events: 10_000) {}
-        #expect(run.report.verdict == .held, "\(run.report.outcomes.map { $0.result })")
+        #expect(run.report.verdictOfTestedLines == .held, "\(run.report.outcomes.map { $0.result })")
     }
 }

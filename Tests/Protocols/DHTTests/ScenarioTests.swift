@@ -24,7 +24,7 @@ struct ScenarioTests {
     @Test("A watched value expires on a drifting clock without stalling the node")
     func driftingClock() throws {
         let seed: UInt64 = 500_056
-        #expect(report(try SimulatedDHT.generateScenario(seed: seed), seed: seed).verdict == .held)
+        #expect(report(try SimulatedDHT.generateScenario(seed: seed), seed: seed).verdictOfTestedLines == .held)
     }
 
     @Test("Without clients, or without a connected majority, no property about values counts as tested")

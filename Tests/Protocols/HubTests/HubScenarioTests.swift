@@ -44,7 +44,7 @@ struct HubScenarioTests {
         let text = generate(seed: seed)
         let report = try report(text, seed: seed)
         #expect(
-            report.verdict == .held,
+            report.verdictOfTestedLines == .held,
             "\(report.violation?.text ?? "\(report.outcomes.map(\.result)) \(report.ineffectiveLines)")\n\(text)")
     }
 

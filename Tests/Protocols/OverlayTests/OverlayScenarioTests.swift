@@ -22,7 +22,7 @@ struct OverlayScenarioTests {
         let scenarios = try (1...40).map { try SimulatedOverlayNode.generateScenario(seed: $0) }
         var run = BasicRun<SimulatedOverlayNode>(scenarios[0], seed: 1)
         while !run.advance() {}
-        #expect(run.report.verdict == .held)
+        #expect(run.report.verdictOfTestedLines == .held)
     }
 
     @Test("Generated scenarios with relay sessions test them, and hold")
@@ -36,7 +36,7 @@ struct OverlayScenarioTests {
             let expecting = try Scenario.parse(Array(text.utf8), knowing: SimulatedOverlayNode.vocabulary)
             var run = BasicRun<SimulatedOverlayNode>(expecting, seed: 1)
             while !run.advance() {}
-            #expect(run.report.verdict == .held, "\(String(describing: run.report.violation)) in \(text)")
+            #expect(run.report.verdictOfTestedLines == .held, "\(String(describing: run.report.violation)) in \(text)")
         }
     }
 

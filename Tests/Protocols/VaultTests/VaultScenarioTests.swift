@@ -12,7 +12,7 @@ struct VaultScenarioTests {
         for seed in UInt64(1)...8 {
             var run = BasicRun<SimulatedVaultNode>(try SimulatedVaultNode.generateScenario(seed: seed), seed: seed)
             while !run.advance() {}
-            #expect(run.report.verdict == .held, "seed \(seed)")
+            #expect(run.report.verdictOfTestedLines == .held, "seed \(seed)")
         }
     }
 
@@ -22,7 +22,7 @@ struct VaultScenarioTests {
         while !moves.advance() {}
         var group = BasicRun<SimulatedGroupMember>(try SimulatedGroupMember.generateScenario(seed: seed), seed: seed)
         while !group.advance() {}
-        #expect(moves.report.checkedVerdict == .held && group.report.verdict == .held)
+        #expect(moves.report.checkedVerdict == .held && group.report.verdictOfTestedLines == .held)
     }
 
     @Test("A revoked Byzantine node may read the value of its own put")

@@ -115,13 +115,14 @@ struct RoundTripTests {
               at 1s  set "config:theme" = "dark" on random 1
             measure
               time until all know "config:theme"
+              time until converged after heal
               messages per node
               bytes per node
             expect
               within 10s after set: converged
             """)
         #expect(table.variations.map(\.values.count) == [4, 3])
-        #expect(table.measures.count == 3)
+        #expect(table.measures.count == 4)
         for scenario in [found, table] { #expect(try read(scenario.description) == scenario) }
     }
 

@@ -55,7 +55,7 @@ enum RealReplay {
         var real = try RealRun(relaxed, seed: seed, in: folder)
         guard let report = try real.perform(stop) else { return .unknown }
         Terminal.print(
-            "\(TextPrinter.label(report.verdict)) \(Terminal.bold(file.path))  \(file.scenario.title), real run")
+            "\(TextPrinter.label(report.checkedVerdict)) \(Terminal.bold(file.path))  \(file.scenario.title), real run")
         Terminal.print(
             "        seed \(seed), \(scenario.cluster.nodeCount) processes, \(report.end), "
                 + "\(Units.grouped(report.events)) inputs")

@@ -12,7 +12,7 @@ enum JSONPrinter {
             (measure.metric.description, value.map { JSON.digits("\($0)") } ?? .null)
         }
         if !measures.isEmpty { json.add("measures", .object(measures)) }
-        let unfinished = zip(measures, report.unfinishedMeasures).filter { $0.1 }.map { $0.0.0 }
+        let unfinished = zip(measures, report.measurements).filter { $0.1 == .unfinished }.map { $0.0.0 }
         if !unfinished.isEmpty { json.add("unfinished_measures", .texts(unfinished)) }
         Terminal.print("\(json)")
     }

@@ -71,6 +71,7 @@ extension MeshCheckers: SubjectDialect {
 
     public static func samples(of metric: Bytes, in run: Run) -> Samples? {
         if metric == "detection time" { return run.undetectedCrashes }
+        if metric == "convergence time" { return run.checkers.spreadingWrites.samples(at: run.now) }
         return run.nodeSamples(of: metric) ?? run.broadcastSamples(of: metric)
     }
 

@@ -6,10 +6,11 @@ extension MeshCheckers {
     @inline(__always)
     public mutating func willStep(_ input: Input<MeshNode>, at node: NodeID, _ simulation: borrowing View) {
         if etcdTrace != nil { willStepRaft(input, at: node, simulation) }
-        isStarting = false
+        (isStarting, isWriting) = (false, false)
         switch input {
         case .receive(let message, from: let peer): willReceive(message, from: peer, at: node, simulation.now)
         case .restarted: isStarting = true
+        case .command(.gossip): isWriting = true
         case .timer, .command, .persisted: break
         }
     }
@@ -53,7 +54,9 @@ extension MeshCheckers {
         }
         effects.forEachInPlace { effect in
             switch effect {
-            case .persist(.gossip(let record), _): gossip.wrote(record, context)
+            case .persist(.gossip(let record), _):
+                gossip.wrote(record, context)
+                if case .put(let entry) = record { follow(entry, at: context.time) }
             case .output(.swim(let output)): handle(output, context, simulation, &recorder)
             case .output(.heartbeat(let output)):
                 // With both detectors, SWIM's view is the node's, as on a real node.
@@ -72,6 +75,7 @@ extension MeshCheckers {
             case .persist, .output, .send, .setTimer, .cancelTimer: break
             }
         }
+        if !spreadingWrites.isEmpty, stateHashes.isUnanimous { finishWrites(at: context.time) }
     }
 
     /// Checks an effect that leaves a node.

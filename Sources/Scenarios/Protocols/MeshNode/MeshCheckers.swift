@@ -34,9 +34,12 @@ public struct MeshCheckers: Sendable {
     var acknowledgingPeer: NodeID?
     /// Whether the current step is the node's first since it started.
     var isStarting = false
+    /// Whether the current step performs a command of the gossip store.
+    var isWriting: Bool = false
 
     var views: [NodeView]
     var stateHashes = StateHashCounts()
+    var spreadingWrites: SpreadingWrites = SpreadingWrites()
     /// The latest term with a commit.
     var committedTerm = Raft.Term.zero
     /// The Raft configuration that a leader appended last, or the initial one.
@@ -139,6 +142,7 @@ extension MeshCheckers {
         let index = simulation.nodeTable.index(of: node)
         views[index].isUp = false
         stateHashes.remove(views[index].gossipHash)
+        finishWrites(at: simulation.now)
         broadcast.crashed(node, at: simulation.now)
         exactlyOnce?.crashed(at: simulation.now)
         raft.crashed(node, wiped: isWiped, simulation.stable(of: node).raft)

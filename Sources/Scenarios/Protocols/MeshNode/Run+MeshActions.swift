@@ -7,11 +7,9 @@ extension Run {
         var scope = scope(of: action, statement)
         switch action {
         case .set(let key, let value, let expires, on: let target):
-            beginConvergence(of: key)
             let command = expires.map { Gossip.Command.setExpiring(key: key, value: value, for: $0.value) }
             self.command(.gossip(command ?? .set(key: key, value: value)), at: resolve(target, &scope))
         case .delete(let key, on: let target):
-            beginConvergence(of: key)
             command(.gossip(.delete(key: key)), at: resolve(target, &scope))
         case .subscribe(let pattern, on: let target): command(.gossip(.subscribe(pattern)), at: resolve(target, &scope))
         case .propose(let text, on: let target): propose(text, resolve(target, &scope))

@@ -105,7 +105,9 @@ struct ClientHistory: Sendable {
         switch result.verdict {
         case .holds: return .holds
         case .unknown(let key):
-            return .unknown("the budget of \(budget) checks ran out before the history of key \(key) was decided")
+            return .unknown(
+                "the budget of \(budget) checks ran out before the history of key \(key) was decided: "
+                    + "use more keys or fewer clients, or raise \"budget checks\"")
         case .broken(let example): return .broken(Self.violation(example, recorded))
         }
     }

@@ -6,8 +6,8 @@ extension BasicRun {
 
     /// Evaluates a condition.
     ///
-    /// - Parameter since: The earliest commit time that satisfies `progress`. It defaults to the time of the timeline's
-    ///   first fault or change; in format 1, any commit counts.
+    /// - Parameter since: The earliest time of a request that satisfies `progress` or `clients get answers`. By
+    ///   default, that is ``startOfRecentWork(until:interval:)``.
     func isTrue(_ condition: Scenario.Condition, since: Instant? = nil) -> Bool {
         switch condition {
         case .leader(let target, let isNegated):
@@ -54,8 +54,28 @@ extension BasicRun {
         }
     }
 
+    /// Returns the time from which a client's success says something about the present.
+    ///
+    /// That is the last fault or change, but only the last five seconds of the clients' work count, and the last second
+    /// of the run always does.
+    ///
+    /// - Parameters:
+    ///   - stop: When the clients last worked.
+    ///   - interval: The time between two of their requests.
+    func startOfRecentWork(until stop: Instant, interval: Interval) -> Instant {
+        let earliest: Interval = stop - Instant.zero - max(ClientTracker.requestTimeout, interval * 2)
+        let latest: Interval = simulation.now - Instant.zero - max(.seconds(1), interval * 2)
+        return .zero + max(min(max(lastDisturbance - Instant.zero, earliest), latest), .zero)
+    }
+
     /// The time from which proposals count as `progress`, if no event or window gives one.
-    var progressStart: Instant { (requiresRecovery ? firstAction : nil) ?? .zero }
+    var progressStart: Instant {
+        var interval: Interval?
+        for index in workloads.indices where workloads[index].proposes {
+            interval = min(interval ?? workloads[index].interval, workloads[index].interval)
+        }
+        return startOfRecentWork(until: recorder.proposals.lastDue ?? .zero, interval: interval ?? .zero)
+    }
 
     /// Describes how the nodes of a custom protocol differ, or returns `nil` if they have converged.
     ///
@@ -108,7 +128,7 @@ extension BasicRun {
     /// Returns the value of a metric in its smallest unit, or `nil` if it has none.
     public func value(of metric: Scenario.Metric) -> Int64? {
         switch metric {
-        case .timeUntil(let condition): return sampled(samples(until: condition), nil)
+        case .timeUntil(let condition, let event): return sampled(samples(until: condition, after: event), nil)
         case .named(let name, let statistic, let per):
             guard let total = total(name, statistic) else { return nil }
             switch per {

@@ -72,12 +72,6 @@ extension Scenario.Event {
     var isCondition: Bool { if case .becameTrue = self { true } else { false } }
 }
 
-/// Measures the time until a condition is true.
-struct Stopwatch: Sendable {
-    var condition: Scenario.Condition
-    var stopped: Instant?
-}
-
 extension BasicRun {
     /// Prepares the monitoring of expectations and measures.
     mutating func prepareExpectations() {
@@ -99,8 +93,8 @@ extension BasicRun {
         if scenario.steps == nil, clients.history != nil || asksForRecovery || hasAudit {
             clients.ledger = ServiceLedger()
         }
-        for case .timeUntil(let condition) in scenario.referencedMetrics {
-            stopwatches.append(Stopwatch(condition: condition))
+        for case .timeUntil(let condition, let event) in scenario.referencedMetrics {
+            stopwatches.append(Stopwatch(condition: condition, event: event))
         }
         for index in 0..<expectations.count {
             if case .within(_, nil, _) = expectations[index].expectation.claim { arm(index) }
@@ -131,6 +125,7 @@ extension BasicRun {
     mutating func expect(_ scenarioEvent: ScenarioEvent) {
         var scenarioEvent = scenarioEvent
         if case .leaderDeposed = scenarioEvent.kind { scenarioEvent.kind = .leaderLost }
+        restartStopwatches(at: scenarioEvent)
         for index in 0..<expectations.count where expectations[index].readsEvents {
             guard recovery == nil || expectations[index].result == nil else { continue }
             if scenarioEvent.changesRunningNodes { noteObservers(index) }
@@ -174,13 +169,7 @@ extension BasicRun {
         for index in 0..<expectations.count where expectations[index].readsState || !expectations[index].open.isEmpty {
             if recovery == nil || expectations[index].result == nil { evaluateCondition(index) }
         }
-        for index in 0..<stopwatches.count where stopwatches[index].stopped == nil && firstAction != nil {
-            if poll(stopwatches[index].condition, since: firstAction) { stopwatches[index].stopped = simulation.now }
-        }
-        if !convergenceStarts.isEmpty, poll(.converged) {
-            for start in convergenceStarts { recorder.metrics.convergenceTime.add(simulation.now - start) }
-            convergenceStarts = []
-        }
+        updateStopwatches()
         pauseIfTrue()
         for index in 0..<reactions.count where reactions[index].awaitsCondition {
             guard let reaction = reaction(index), case .becameTrue(let condition) = reaction.event else { continue }
@@ -234,8 +223,7 @@ extension BasicRun {
 
     /// Makes the simulation stop at every state change, but only while a condition is awaited.
     mutating func updateWaiting() {
-        var isWaiting =
-            !convergenceStarts.isEmpty || pause.event != nil || stopwatches.contains { $0.stopped == nil }
+        var isWaiting = pause.event != nil || !stopwatches.isEmpty
         for index in 0..<expectations.count
         where expectations[index].awaitsCondition || !expectations[index].open.isEmpty {
             isWaiting = true

@@ -121,18 +121,17 @@ extension BasicRun {
 
     /// Returns the names of the workloads or nodes whose clients got no response to a request made since a time.
     ///
-    /// - Parameter since: By default, the last fault or change, but one to five seconds before the clients last worked.
+    /// - Parameter since: By default, ``startOfRecentWork(until:interval:)``.
     /// - Returns: `nil` if no such client worked in that time.
     func unanswered(_ wanted: Scenario.Clients, since: Instant?) -> [String]? {
         var asked: [(name: String, answered: Instant?, since: Instant)] = []
         let metrics = recorder.metrics
         for (index, state) in workloads.enumerated() where state.workload.expectsAnswers && state.begunCount > 0 {
             let stop = min(state.workload.until.map { .zero + $0.value } ?? end, simulation.now)
-            let recent = min(max(stop - lastDisturbance, .seconds(1)), ClientTracker.requestTimeout)
-            let start = since ?? .zero + max(stop - Instant.zero - max(recent, state.interval * 2), .zero)
+            let start = since ?? startOfRecentWork(until: stop, interval: state.interval)
             let isCutOff = since == nil && stop == simulation.now && upNodes.isEmpty
-            // Clients that stopped before the first fault say nothing about the state at the end.
-            if since == nil, let firstAction, stop <= firstAction, stop < simulation.now { continue }
+            // Clients that have stopped may have made no request in a shorter time.
+            if since == nil, stop<simulation.now, start>.zero, stop - start < state.interval { continue }
             guard stop > start, index < metrics.answeredByWorkload.count else { continue }
             switch wanted {
             case .workload(let number) where number != UInt64(index + 1): break

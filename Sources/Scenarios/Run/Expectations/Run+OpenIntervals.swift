@@ -23,7 +23,7 @@ extension BasicRun {
             return metrics.electionTime.adding(open: lost.map { [now - $0] } ?? [])
         case "detection time":
             return metrics.detectionTime.adding(open: Tested.Dialect.samples(of: name, in: self)?.open ?? [])
-        case "convergence time": return metrics.convergenceTime.adding(open: convergenceStarts.map { now - $0 })
+        case "convergence time": return Tested.Dialect.samples(of: name, in: self) ?? Samples()
         case "recovery time":
             guard let recovery else { return Samples() }
             guard let end = recovery.recoveredAt else { return Samples().adding(open: [now - recovery.start]) }
@@ -34,32 +34,34 @@ extension BasicRun {
         }
     }
 
-    /// The one sample of `time until`; none before the first action of the timeline.
-    func samples(until condition: Scenario.Condition) -> Samples {
-        guard let stopwatch = stopwatches.first(where: { $0.condition == condition }), let start = firstAction else {
-            return Samples()
-        }
-        guard let stopped = stopwatch.stopped else { return Samples().adding(open: [simulation.now - start]) }
-        return Samples(nanoseconds: [(stopped - start).nanoseconds])
-    }
-
     /// Returns the samples of a metric that measures intervals.
     private func samples(of metric: Scenario.Metric) -> Samples? {
         switch metric {
-        case .timeUntil(let condition): return samples(until: condition)
+        case .timeUntil(let condition, let event): return samples(until: condition, after: event)
         case .named(let name, let statistic, let per):
             let isFact = scenario.cluster.custom != nil && self.statistic(ofFact: name, statistic) != nil
             return per == nil && !isFact ? samples(of: name) : nil
         }
     }
 
+    /// The results of the `measure` lines; the recovery phase changes none but its own time.
+    var measurements: [MeasureResult] {
+        scenario.measures.enumerated().map { index, measure in
+            guard let recovery, measure.metric != RecoveryProperties.time else {
+                return measurement(of: measure.metric)
+            }
+            return recovery.earlierMeasurements[index]
+        }
+    }
+
     /// Returns the result of a `measure` line, which has no value while it depends on an interval that has not ended.
-    func measurement(of metric: Scenario.Metric) -> (value: Int64?, isUnfinished: Bool) {
-        guard let samples = samples(of: metric), !samples.open.isEmpty else { return (value(of: metric), false) }
+    private func measurement(of metric: Scenario.Metric) -> MeasureResult {
+        guard let samples = samples(of: metric), !samples.open.isEmpty else {
+            return value(of: metric).map { .value($0) } ?? .missing(reason: missingValueReason(metric).reason)
+        }
         var statistic = Scenario.Statistic.p50
         if case .named(_, let named?, _) = metric { statistic = named }
-        let value = samples.finishedStatistic(statistic)
-        return (value?.nanoseconds, value == nil)
+        return samples.finishedStatistic(statistic).map { .value($0.nanoseconds) } ?? .unfinished
     }
 
     /// Returns the value of a metric that is compared with a bound; `nil` if it has none yet.

@@ -21,7 +21,7 @@ extension BasicRun {
         guard !recorder.isViolated, unknownReason == nil else { return }
         noteObservers(index)
         let monitor = expectations[index]
-        if case .compares(let comparison) = monitor.expectation.claim, value(for: comparison) == nil {
+        if let comparison = monitor.expectation.claim.finalComparison, value(for: comparison) == nil {
             let missing = missingValueReason(comparison.metric)
             expectations[index].result = .unknown("the metric has no value: \(missing.reason); \(missing.advice)")
             return
@@ -357,6 +357,14 @@ extension Scenario.Target {
 }
 
 extension Scenario.Claim {
+    /// The comparison that must hold at the end, whether or not the line says so.
+    var finalComparison: Scenario.Comparison? {
+        switch self {
+        case .compares(let comparison), .atEnd(.compares(let comparison)): comparison
+        case .always, .never, .sometimes, .within, .atEnd, .failure, .digest: nil
+        }
+    }
+
     /// A target that stands for an arbitrary choice of nodes, so that the result would depend on that choice.
     fileprivate var uncountableTarget: Scenario.Target? {
         switch self {

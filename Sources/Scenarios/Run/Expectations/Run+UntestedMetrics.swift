@@ -38,12 +38,14 @@ extension BasicRun {
 
     /// Returns why a metric has no value.
     func missingValueReason(_ metric: Scenario.Metric) -> UntestedReason {
-        let longer = "write a longer \"duration\""
-        guard case .named(let name, _, _) = metric else {
-            return firstAction == nil
-                ? UntestedReason("the time counts from the first action of the timeline, and none ran", "add one")
-                : UntestedReason("the condition was not true by the end at \(simulation.now)", longer)
+        switch metric {
+        case .timeUntil(let condition, let event): missingTimeReason(until: condition, after: event)
+        case .named(let name, _, _): missingValueReason(named: name)
         }
+    }
+
+    private func missingValueReason(named name: Bytes) -> UntestedReason {
+        let longer = "write a longer \"duration\""
         if let reason = missingProtocolReason(name) { return reason }
         if name == "detection time", recorder.metrics.crashes > 0, let reason = tooShortReason(isDeath: true) {
             return reason
@@ -60,10 +62,7 @@ extension BasicRun {
             return UntestedReason("no leader was replaced, and the first election does not count", "crash the leader")
         case "commit latency":
             return UntestedReason("no client got an answer", "let \"workload kv\" run while a majority is up")
-        case "convergence time":
-            return UntestedReason(
-                "no \"set\" or \"delete\" of the timeline reached all nodes, and workloads do not count",
-                "add one, or \(longer)")
+        case "convergence time": return UntestedReason("no value was written", "add a \"set\" or a \"workload gossip\"")
         case "delivery time", "last delivery time", "duplicates", "reach", "last hop":
             guard Tested.Dialect.value(of: "direct messages", nil, in: self) ?? 0 > 0 else {
                 return UntestedReason("no broadcast was delivered", "let \"workload broadcast\" run on connected nodes")

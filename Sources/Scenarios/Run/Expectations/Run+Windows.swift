@@ -69,7 +69,8 @@ extension BasicRun {
             if let from = expectation.claim.window?.from { agenda.add(.check(repeats: false), at: .zero + from.value) }
             if case .atEnd(.answered) = expectation.claim { trackAnswers() }
         }
-        let awaited: [Scenario.Condition] = stopwatches.map { $0.condition } + scenario.awaitedConditions
+        let awaited: [Scenario.Condition] =
+            scenario.referencedMetrics.flatMap { $0.awaitedConditions } + scenario.awaitedConditions
         for case .answered in awaited { trackAnswers() }
         guard awaited.contains(where: { changesSilently($0) }) else { return }
         agenda.add(.check(repeats: true), at: .zero)

@@ -26,20 +26,23 @@ extension Scenario {
     /// Every metric that a line refers to, each after those that it depends on.
     var referencedMetrics: [Metric] {
         var metrics: [Metric] = measures.map { $0.metric }
-        for expectation in expectations {
-            switch expectation.claim {
-            case .compares(let comparison), .atEnd(.compares(let comparison)): metrics.append(comparison.metric)
-            case .always, .never, .sometimes, .within, .atEnd, .failure, .digest: break
-            }
-        }
+        metrics += expectations.compactMap { $0.claim.finalComparison?.metric }
         for case .compares(let comparison) in awaitedConditions { metrics.append(comparison.metric) }
         return metrics.flatMap { $0.withDependencies }
     }
 }
 
 extension Scenario.Metric {
+    /// The conditions that start and stop a `time until`.
+    var awaitedConditions: [Scenario.Condition] {
+        guard case .timeUntil(let condition, let event) = self else { return [] }
+        if case .becameTrue(let start)? = event { return [start, condition] }
+        return [condition]
+    }
+
     fileprivate var withDependencies: [Scenario.Metric] {
-        guard case .timeUntil(.compares(let comparison)) = self else { return [self] }
-        return comparison.metric.withDependencies + [self]
+        var metrics: [Scenario.Metric] = []
+        for case .compares(let comparison) in awaitedConditions { metrics += comparison.metric.withDependencies }
+        return metrics + [self]
     }
 }

@@ -30,6 +30,8 @@ struct RecoveryPhase: Sendable {
     /// How long the operations may take, and after them the convergence.
     let limit: Interval
     var deadline: Instant
+    /// The results of the `measure` lines at the start.
+    var earlierMeasurements: [MeasureResult] = []
     var probes: [Probe] = []
     /// `nil` until the probes are done.
     var audit: RowAudit?
@@ -55,7 +57,9 @@ struct RecoveryPhase: Sendable {
     static var shortestInterval: Interval { .milliseconds(25) }
     /// The pace to which a probe backs off; it still asks each of seven nodes 17 times within the shortest limit.
     static var longestInterval: Interval { .milliseconds(250) }
-    /// Enough clients for the requests that a probe makes before its first one times out.
+    /// The longest time for which a probe waits for its latest request; it can still make 30 within the shortest limit.
+    static var longestWait: Interval { .seconds(1) }
+    /// Enough clients for the requests that the audit makes before its first one times out.
     static var clientCount: Int { 32 }
     /// The number of keys on which each operation of a store must succeed before the audit takes over the rest.
     static var keyCount: Int { 3 }

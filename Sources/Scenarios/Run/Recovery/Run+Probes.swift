@@ -79,7 +79,7 @@ extension BasicRun {
         }
         agenda.add(.probe(number), at: simulation.now + probe.interval)
         let index = probe.workload
-        guard !waitsForReads(index) else { return }
+        guard !waitsForReads(index), !waitsForReply(index) else { return }
         var nodes: [NodeID] = nodesToProbe(for: index)
         // The probe stands for all workloads, and its own may be pinned to a standby. The audit checks each node.
         if let phase = recovery, workloads[index].awaitsAnswers, now > phase.start + phase.limit / 4 {
@@ -113,6 +113,20 @@ extension BasicRun {
         guard nodes.isEmpty, upNodes.count == simulation.nodeCount else { return nodes }
         let awaitsLeader: Bool = workloads[workload].workload.target?.needsLeader == true && currentLeader() == nil
         return awaitsLeader ? [] : upNodes
+    }
+
+    /// Whether a probe waits for its latest request, which it does twice as long for each one that is still open.
+    ///
+    /// Each open write multiplies the orders that the check of the history may have to try. This leaves a probe at most
+    /// ten open requests, and one if the store answers at a steady pace within ``RecoveryPhase/longestWait``.
+    private func waitsForReply(_ index: Int) -> Bool {
+        guard workloads[index].awaitsAnswers else { return false }
+        let waits: [Interval] = workloads[index].clientRange.compactMap { clients.waitingSince(of: $0) }
+            .map { simulation.now - $0 }.filter { $0 < ClientTracker.requestTimeout }
+        guard let latest = waits.min() else { return false }
+        let patience: Interval =
+            max(clients.lastLatency * 2, RecoveryPhase.shortestInterval) * (1 << min(waits.count, 6))
+        return latest < min(patience, RecoveryPhase.longestWait)
     }
 
     /// Whether writes wait so that they do not hide a lost value; only briefly, since a read may need a write first.

@@ -24,6 +24,7 @@ extension BasicRun {
         guard !expectations.contains(where: { if case .broken? = $0.result { true } else { false } }) else {
             return false
         }
+        phase.earlierMeasurements = measurements
         recovery = phase
         endTimeline()
         if scenario.drivesClients { beginAudit(limit: phase.limit) }

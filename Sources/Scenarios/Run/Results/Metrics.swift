@@ -65,7 +65,7 @@ public struct Metrics: Equatable, Sendable {
     public internal(set) var electionTime = Samples()
     /// The time from a crash until another node considers the crashed node dead, with one sample per pair.
     public internal(set) var detectionTime = Samples()
-    /// The time from a `set` or `delete` of the timeline until all running nodes agree.
+    /// The time from each write to the gossip state until all nodes that are up have it, or a newer one to its key.
     public internal(set) var convergenceTime = Samples()
     /// When the latest request that each node answered was made; empty unless a condition refers to answers.
     var answeredByNode: [Instant?] = []
@@ -85,6 +85,18 @@ extension Metrics {
         ("storage faults", { $0.storageFaults }), ("withheld faults", { $0.withheldFaults }),
         ("storage failures", { $0.storageFailures }), ("refused starts", { $0.refusedStarts }),
     ]
+}
+
+/// The result of a `measure` line.
+package enum MeasureResult: Equatable, Sendable {
+    /// A value in the smallest unit of the metric.
+    case value(Int64)
+    /// It depends on an interval that had not ended.
+    case unfinished
+    /// The run had nothing to measure.
+    case missing(reason: String)
+
+    var value: Int64? { if case .value(let value) = self { value } else { nil } }
 }
 
 /// Measured durations, for percentiles.

@@ -31,7 +31,7 @@ public struct Outcome: Sendable {
     public var failure: Violation?
     /// Why the expectation could not have failed in this run, with advice; `nil` if it was tested.
     ///
-    /// This does not affect ``Report/verdict``, because another seed may test it; see ``Sweep/verdict(isComplete:)``.
+    /// This makes ``Report/verdict`` unknown, but not that of a ``Sweep`` in which another seed tests it.
     public var untested: UntestedLine?
     /// The facts that explain a failure, most relevant first.
     public var failureContext: [FailureContext] = []
@@ -53,11 +53,10 @@ public struct Outcome: Sendable {
 public struct Report: Sendable {
     /// The seed of the run.
     public var seed: UInt64
-    /// The verdict over every expectation that this run tested.
-    ///
-    /// It is `held` even if the run tested nothing. To decide whether a test passes, add the reports of its seeds to a
-    /// ``Sweep`` and use ``Sweep/verdict(isComplete:)``.
-    public var verdict: Verdict
+    /// The verdict over the expectations that this run tested, which is `held` even if there are none.
+    package var verdictOfTestedLines: Verdict
+    /// The number of runs that the scenario asks for.
+    var plannedRuns: UInt64
     /// The outcome of each expectation, in file order.
     public var outcomes: [Outcome]
     /// The first violation of a required property, if any.
@@ -70,8 +69,7 @@ public struct Report: Sendable {
     /// Virtual time at the end.
     public var end: Instant
     public var metrics: Metrics
-    /// The values of the scenario's `measure` lines, in their smallest unit; `nil` for a missing or unfinished one.
-    public var measures: [Int64?]
+    package var measurements: [MeasureResult]
     /// The timeline lines that had no effect.
     public var ineffectiveLines: [UntestedLine]
     /// The requested and achieved throughput of each workload.
@@ -87,9 +85,6 @@ public struct Report: Sendable {
     package var operations: OperationTotals = OperationTotals()
     /// Why the cluster did not recover, in a scenario that measures its recovery but does not expect it.
     package var recoveryShortfall: String?
-    /// For each of the ``measures``, whether it is missing because an interval had not ended.
-    package var unfinishedMeasures: [Bool] = []
-    package var hasUnfinishedMeasure: Bool { unfinishedMeasures.contains(true) }
     /// The kinds of own operations, and whether the recovery that the scenario expects rests on their replies.
     var ownReplies: EvidenceAccount = EvidenceAccount()
     var needsOwnReplies: Bool = false
@@ -98,14 +93,27 @@ public struct Report: Sendable {
 }
 
 extension Report {
+    /// The verdict of this run by itself, which `mesh replay --seed` prints.
+    ///
+    /// It is unknown if the run checked nothing, or left an expectation untested. Another seed may test that: to judge
+    /// several runs together, add their reports to a ``Sweep``.
+    public var verdict: Verdict {
+        verdictOfTestedLines == .held ? Sweep(only: self).verdict(isComplete: false) : verdictOfTestedLines
+    }
+
+    /// The values of the scenario's `measure` lines, in their smallest unit; `nil` for a missing or unfinished one.
+    public var measures: [Int64?] { measurements.map { $0.value } }
+
+    package var hasUnfinishedMeasure: Bool { measurements.contains(.unfinished) }
+
     /// How many rows of each topic the run has closed, over all of its expectations.
     package var evidenceCounts: EvidenceAccount {
         outcomes.reduce(into: metrics.evidence) { $0.merge($1.evidence) }.counts
     }
 
-    /// The verdict as every front end shows it: a run that checked nothing is unknown.
+    /// How the run counts among others, which may test what it did not: a run that checked nothing is unknown.
     package var checkedVerdict: Verdict {
-        guard verdict == .held else { return verdict }
+        guard verdictOfTestedLines == .held else { return verdictOfTestedLines }
         if outcomes.contains(where: { $0.isChecked(seed: seed) }) { return .held }
         // Invariants suffice only if the scenario asks for nothing else that the run failed to test.
         return hasCheckedInvariant && !outcomes.contains { $0.untested != nil } ? .held : .unknown
@@ -115,7 +123,7 @@ extension Report {
     package var unknownReasons: [String] {
         guard checkedVerdict == .unknown else { return [] }
         var reasons: [String] = []
-        for outcome in outcomes where outcome.untested == nil || verdict == .held {
+        for outcome in outcomes where outcome.untested == nil || verdictOfTestedLines == .held {
             if case .failure = outcome.expectation.claim { continue }
             guard case .unknown(let reason) = outcome.result else { continue }
             reasons.append("\(outcome.expectation): \(reason)\(outcome.untested.map { ": \($0.advice)" } ?? "")")
@@ -311,16 +319,16 @@ extension BasicRun {
         if verdict == .broken, recorder.isViolated, areFailuresExpected(outcomes) { verdict = .held }
         let otherViolations = violations.filter { !recorder.requiredProperties.contains($0.property) }
         return Report(
-            seed: seed, verdict: verdict, outcomes: outcomes, violation: firstViolation(outcomes),
+            seed: seed, verdictOfTestedLines: verdict, plannedRuns: scenario.plannedRuns, outcomes: outcomes,
+            violation: firstViolation(outcomes),
             otherViolations: otherViolations, digest: simulation.digest, events: simulation.eventCount,
             end: simulation.now,
-            metrics: metrics, measures: scenario.measures.map { measurement(of: $0.metric).value },
+            metrics: metrics, measurements: measurements,
             ineffectiveLines: ineffectiveLines,
             throughputs: workloadThroughputs, states: recorder.states.found, codeMarks: recorder.assertions.marks,
             abortReason: abortReason,
             hasCheckedInvariant: recorder.assertions.hasEvaluated || (!constant.isEmpty && simulation.eventCount > 0),
             operations: operationTotals, recoveryShortfall: recoveryShortfall,
-            unfinishedMeasures: scenario.measures.map { measurement(of: $0.metric).isUnfinished },
             ownReplies: ownReplies, needsOwnReplies: needsOwnReplies, codeEvidence: observers.snapshotEvidence)
     }
 
@@ -356,7 +364,7 @@ extension BasicRun {
         if expectation.claim == .always(RecoveryProperties.recovers.key) { return silentOperationsNote }
         if case .always(let name) = expectation.claim { return cutShortNote ?? coverageNote(for: name) }
         if case .never = expectation.claim { return cutShortNote }
-        if case .compares(let comparison) = expectation.claim, let length = unfinishedInterval(of: comparison.metric) {
+        if let comparison = expectation.claim.finalComparison, let length = unfinishedInterval(of: comparison.metric) {
             return "its longest interval had not ended after \(Amount.text(length)), when the run did"
         }
         guard case .digest(seed, _) = expectation.claim, expectation.digestVersion != Self.digestVersion else {

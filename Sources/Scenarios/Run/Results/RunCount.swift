@@ -32,7 +32,7 @@ package struct RunCount: Sendable {
         for outcome in report.outcomes {
             guard case .always(let name) = outcome.expectation.claim, clientProperties.contains(name) else { continue }
             var reason: String?
-            if case .unknown(let text) = outcome.result, report.verdict != .broken { reason = text }
+            if case .unknown(let text) = outcome.result, report.verdictOfTestedLines != .broken { reason = text }
             counts.append(count(outcome.expectation.description, reason))
         }
         return counts

@@ -38,7 +38,7 @@ public struct Sweep: Sendable {
     /// The throughput of each workload over all runs.
     public private(set) var throughputs: [WorkloadThroughput] = []
 
-    /// The number of runs that the scenario asks for: its seeds in every cell of its table.
+    /// The number of runs that the scenario asks for.
     package let plannedRuns: UInt64
     /// Whether a checker could not decide a run, as opposed to a run that only tested nothing.
     private var hasUndecidedRun: Bool = false
@@ -61,18 +61,23 @@ public struct Sweep: Sendable {
     /// The `digest` expectations whose seeds have not been run.
     private var missedDigests: [UntestedLine] = []
 
-    public init(_ scenario: Scenario) {
-        self.plannedRuns = scenario.variations.reduce(scenario.seeds.count) { count, variation in
-            let (product, overflow) = count.multipliedReportingOverflow(by: UInt64(variation.values.count))
-            return overflow ? UInt64.max : product
-        }
-        self.expectations = scenario.expectations
-        self.occurrences = [UInt64](repeating: 0, count: scenario.expectations.count)
-        self.isTested = [Bool](repeating: false, count: scenario.expectations.count)
-        self.hasHeldWithoutNote = [Bool](repeating: false, count: scenario.expectations.count)
-        self.accounts = scenario.expectations.map { _ in EvidenceAccount() }
-        self.noted = [Outcome?](repeating: nil, count: scenario.expectations.count)
-        for (index, expectation) in scenario.expectations.enumerated() {
+    public init(_ scenario: Scenario) { self.init(scenario.expectations, plannedRuns: scenario.plannedRuns) }
+
+    /// Creates the sweep of a single run.
+    package init(only report: Report) {
+        self.init(report.outcomes.map { $0.expectation }, plannedRuns: report.plannedRuns)
+        add(report)
+    }
+
+    private init(_ expectations: [Scenario.Expectation], plannedRuns: UInt64) {
+        self.plannedRuns = plannedRuns
+        self.expectations = expectations
+        self.occurrences = [UInt64](repeating: 0, count: expectations.count)
+        self.isTested = [Bool](repeating: false, count: expectations.count)
+        self.hasHeldWithoutNote = [Bool](repeating: false, count: expectations.count)
+        self.accounts = expectations.map { _ in EvidenceAccount() }
+        self.noted = [Outcome?](repeating: nil, count: expectations.count)
+        for (index, expectation) in expectations.enumerated() {
             guard case .digest(let seed, _) = expectation.claim else { continue }
             missedDigests.append(
                 UntestedLine(
@@ -106,7 +111,7 @@ public struct Sweep: Sendable {
         evidenceCounts.merge(report.evidenceCounts)
         simulated = simulated + (report.end - Instant.zero)
         digest.mix(report.digest.value)
-        if report.verdict == .unknown { hasUndecidedRun = true }
+        if report.verdictOfTestedLines == .unknown { hasUndecidedRun = true }
         if report.hasUnfinishedMeasure { unfinishedMeasureCount += 1 }
         if report.abortReason != nil { hasAbortedRun = true }
         for mark in report.codeMarks where !mark.isFault {
@@ -122,7 +127,7 @@ public struct Sweep: Sendable {
         case .unknown: unknownCount += 1
         }
         for index in 0..<min(occurrences.count, report.outcomes.count) {
-            add(report.outcomes[index], at: index, isDecided: report.verdict != .unknown)
+            add(report.outcomes[index], at: index, isDecided: report.verdictOfTestedLines != .unknown)
             if case .failure = expectations[index].claim {
                 if report.outcomes[index].result == .holds { occurrences[index] += 1 }
             } else {
@@ -251,5 +256,15 @@ public struct Sweep: Sendable {
             lines.append(missed.line)
         }
         return excesses + lines.map { "line \($0.location.line), \($0.text): \($0.reason): \($0.advice)" }
+    }
+}
+
+extension Scenario {
+    /// The number of its seeds in every cell of its table.
+    var plannedRuns: UInt64 {
+        variations.reduce(seeds.count) { count, variation in
+            let (product, overflow) = count.multipliedReportingOverflow(by: UInt64(variation.values.count))
+            return overflow ? UInt64.max : product
+        }
     }
 }

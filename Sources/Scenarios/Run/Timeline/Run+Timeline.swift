@@ -26,6 +26,7 @@ extension BasicRun {
         if scenario.steps == nil { prepareWorkloads() } else { prepareSteps() }
         processEvents()
         for index in 0..<expectations.count { noteObservers(index) }
+        updateStopwatches()
     }
 
     private mutating func addStaticRules() {
@@ -73,6 +74,7 @@ extension BasicRun {
             case .undo(let numbers):
                 actionCounter.note(statement: nil, at: simulation.now)
                 let verbs = faults.verbs(ending: numbers)
+                if faults.entries.contains(where: { numbers.contains($0.number) }) { lastFault = simulation.now }
                 revert(faults: numbers)
                 // If no line heals explicitly, "after heal" refers to the end of a fault's "for" duration.
                 for verb in verbs where !isWritten(verb) {
@@ -140,7 +142,7 @@ extension BasicRun {
         recorder.isDirty = true
         let role = event.action.info.role
         if role != .preparation { lastDisturbance = simulation.now }
-        // `time until` counts from the first line with an effect.
+        if role == .fault && (hasEffect || waits) || role == .restoring && !wasClear { lastFault = simulation.now }
         if firstAction == nil, role == .fault || role == .change { firstAction = simulation.now }
         // A crash that hits no node is not an event, but `heal` is one even if nothing was cut.
         if hasEffect || waits || role != .fault {
@@ -214,6 +216,7 @@ extension BasicRun {
                 // A reaction may trigger itself.
                 if isStuck && finishIfExhausted() { return }
                 expect(scenarioEvent)
+                if scenarioEvent.beginsOrEndsFault { lastFault = scenarioEvent.time }
                 // The restart of a node may have ended the last disturbance.
                 if case .node(_, .restarted) = scenarioEvent.kind { noteIfClear() }
                 // A recorded node stops only some time after it was told to.

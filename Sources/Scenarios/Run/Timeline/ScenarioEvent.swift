@@ -29,10 +29,15 @@ struct ScenarioEvent: Sendable {
         }
     }
 
+    /// Whether a node becomes unavailable, or returns.
+    var beginsOrEndsFault: Bool {
+        guard case .node(_, let event) = kind else { return false }
+        return kind.isNodeLoss || event == .restarted || event == .resumed
+    }
+
     /// Whether a node starts or stops running, other than at the start of the run.
     var changesRunningNodes: Bool {
-        guard case .node(_, let event) = kind else { return false }
-        return kind.isNodeLoss || event == .restarted || event == .resumed || event == .started && time > .zero
+        if case .node(_, .started) = kind { time > .zero } else { beginsOrEndsFault }
     }
 
     /// What the event's node does, as evidence that follows its name.

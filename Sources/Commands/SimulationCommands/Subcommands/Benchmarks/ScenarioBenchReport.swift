@@ -11,12 +11,15 @@ struct ScenarioBenchReport: BenchReport {
         var samples: [[Int64]]
         /// For each measure, the number of runs that ended before it did.
         var unfinished: [Int]
+        /// For each measure, why the first run that had nothing to measure had not.
+        var missingReasons: [String?]
         var plannedRuns: UInt64
 
         init(_ cell: BenchmarkCell, of file: ScenarioFile, seeds: Scenario.Seeds?, maxUnknown: Ratio?) {
             values = zip(file.scenario.variations, cell.values).map { $0.text(of: $1) }
             sweep = Sweep(cell.scenario, maxUnknown: maxUnknown)
             unfinished = cell.scenario.measures.map { _ in 0 }
+            missingReasons = cell.scenario.measures.map { _ in nil }
             samples = cell.scenario.measures.map { _ in [] }
             plannedRuns = (seeds ?? cell.scenario.seeds).count
         }
@@ -98,7 +101,9 @@ struct ScenarioBenchReport: BenchReport {
         } take: { index, result in
             report.rows[jobs[index].row].add(result)
             report.sweep.add(result)
-            guard result.verdict == .unknown, let group = UnknownRuns(result, index: UInt64(index), file: nil) else {
+            guard result.verdictOfTestedLines == .unknown,
+                let group = UnknownRuns(result, index: UInt64(index), file: nil)
+            else {
                 return
             }
             report.unknownRuns = UnknownRuns.merged(report.unknownRuns, [group])
@@ -119,8 +124,11 @@ extension ScenarioBenchReport.Row {
     mutating func add(_ report: Report) {
         sweep.add(report)
         for index in samples.indices {
-            if let value = report.measures[index] { samples[index].append(value) }
-            if report.unfinishedMeasures[index] { unfinished[index] += 1 }
+            switch report.measurements[index] {
+            case .value(let value): samples[index].append(value)
+            case .unfinished: unfinished[index] += 1
+            case .missing(let reason): missingReasons[index] = missingReasons[index] ?? reason
+            }
         }
     }
 
@@ -136,6 +144,10 @@ extension ScenarioBenchReport.Row {
         var notes = sweep.excesses + sweep.notes.map { "\($0.expectation): \($0.note ?? "")" }
         if unfinished[measure] > 0 {
             notes.append("\(unfinished[measure]) of \(sweep.runCount) runs did not finish it")
+        }
+        if let reason = missingReasons[measure] {
+            let count = sweep.runCount - UInt64(samples[measure].count + unfinished[measure])
+            notes.append("\(count) of \(sweep.runCount) runs have no value: \(reason)")
         }
         if sweep.runCount < plannedRuns { notes.append("stopped after \(sweep.runCount) of \(plannedRuns) runs") }
         return notes
@@ -185,10 +197,13 @@ extension ScenarioBenchReport {
         let runs = rows.map { $0.sweep.runCount }
         for (index, metric) in measures.enumerated() {
             let samples = rows.map { UInt64($0.samples[index].count) }
+            let reason = rows.compactMap { $0.missingReasons[index] }.first
             if samples.allSatisfy({ $0 == 0 }), runs.contains(where: { $0 > 0 }) {
-                notes.append("\(metric.description): no run reached it; check its condition")
+                notes.append("\(metric.description): no run reached it: \(reason ?? "check its condition")")
             } else if samples != runs {
-                notes.append("\(metric.description): \"without\" counts the runs that did not reach it")
+                notes.append(
+                    "\(metric.description): \"without\" counts the runs that did not reach it"
+                        + (reason.map { ": \($0)" } ?? ""))
             }
         }
         if let note = TextPrinter.unfinishedMeasures(in: rows.map(\.sweep)) { notes.append(note) }

@@ -274,6 +274,11 @@ package struct GossipChecker: Sendable {
         stored.values.contains { nodes.contains($0.version.origin) }
     }
 
+    /// Returns whether the node at an index has this version of a key or a newer one.
+    func holds(_ version: Gossip.Version, of key: Bytes, at nodeIndex: Int) -> Bool {
+        (newest[nodeIndex][key] ?? tombstones[nodeIndex][key]?.version).map { version <= $0 } ?? false
+    }
+
     /// Returns whether a node has an entry or has compacted one.
     package func hasHeldEntry(_ node: NodeID) -> Bool {
         newest[nodeIndex(node)].count > 0 || tombstones[nodeIndex(node)].count > 0

@@ -9,7 +9,7 @@ struct FailedRuns {
     private var count: UInt64 = 0
 
     mutating func add(_ report: Report) {
-        guard report.verdict != .held else {
+        guard report.verdictOfTestedLines != .held else {
             if unchecked == nil, report.checkedVerdict == .unknown { unchecked = report }
             return
         }

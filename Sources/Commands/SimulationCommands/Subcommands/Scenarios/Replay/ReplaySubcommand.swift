@@ -121,8 +121,8 @@ package enum ReplaySubcommand {
 
         /// Prints a single run in full, followed by a remark on the files written.
         func show(_ file: ScenarioFile, _ report: Report, _ remark: String) -> ExitStatus {
-            let sweep = Sweep(file.scenario, only: report)
-            let verdict = sweep.verdict(isComplete: false)
+            let sweep = Sweep(only: report)
+            let verdict = report.verdict
             if isJSON {
                 JSONPrinter.run(file, report)
             } else {
@@ -310,16 +310,9 @@ package enum ReplaySubcommand {
             return .interrupted
         }
         let report = run.report
-        guard path != "-" else { return ExitStatus(Sweep(file.scenario, only: report).verdict(isComplete: false)) }
+        guard path != "-" else { return ExitStatus(report.verdict) }
         FailureExplanation.keep(run)
         return options.show(file, report, "trace of \(report.events) events written to \(path)")
-    }
-}
-
-extension Sweep {
-    fileprivate init(_ scenario: Scenario, only report: Report) {
-        self.init(scenario)
-        add(report)
     }
 }
 
