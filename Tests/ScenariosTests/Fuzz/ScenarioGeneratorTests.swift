@@ -227,7 +227,7 @@ struct FuzzTallyTests {
         swapped.swapAt(1, 3)
         #expect(tally(swapped, Array(0..<6)).digest != whole)
         swapped = reports
-        swapped[4].verdict = .unknown
+        swapped[4].verdictOfTestedLines = .unknown
         #expect(tally(swapped, Array(0..<6)).digest != whole)
         swapped = reports
         swapped[4].seed = 50

@@ -131,7 +131,8 @@ extension BasicRun {
             let start = since ?? startOfRecentWork(until: stop, interval: state.interval)
             let isCutOff = since == nil && stop == simulation.now && upNodes.isEmpty
             // Clients that have stopped may have made no request in a shorter time.
-            if since == nil, stop<simulation.now, start>.zero, stop - start < state.interval { continue }
+            let isTooShort: Bool = start != .zero && stop - start < state.interval
+            if since == nil, stop != simulation.now, isTooShort { continue }
             guard stop > start, index < metrics.answeredByWorkload.count else { continue }
             switch wanted {
             case .workload(let number) where number != UInt64(index + 1): break
