@@ -24,7 +24,7 @@ struct ScenarioTemplateTests {
         let template = try #require(ScenarioTemplate.named(Bytes(name)))
         var run = Run(try template.scenario(), seed: 1)
         while !run.advance() {}
-        #expect(run.report.verdict == .held, "nothing undecided can catch a bug: \(run.report.outcomes)")
+        #expect(run.report.verdictOfTestedLines == .held, "nothing undecided can catch a bug: \(run.report.outcomes)")
     }
 
     @Test("The pace changes every time in a template, and nothing else")

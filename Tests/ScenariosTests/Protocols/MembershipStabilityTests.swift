@@ -48,7 +48,9 @@ struct MembershipStabilityTests {
     @Test("Heartbeats beside SWIM do not count as repeated reports")
     func bothDetectors() throws {
         let timeline = ["at 5s crash n5 for 40s", "at 10s leave n4"]
-        #expect(try report("run swim, heartbeat", timeline, seconds: 60, ["always swim-safety"]).verdict == .held)
+        #expect(
+            try report("run swim, heartbeat", timeline, seconds: 60, ["always swim-safety"]).verdictOfTestedLines
+                == .held)
     }
 
     @Test("Stability is unknown if nothing could be measured", arguments: [swim, heartbeat])

@@ -138,7 +138,7 @@ struct RecordedClusterTests {
         let isOver = run.advance()
         #expect(isOver && run.differences.isEmpty)
         let report = run.report
-        #expect(report.verdict == .held, "\(report.outcomes)")
+        #expect(report.verdictOfTestedLines == .held, "\(report.outcomes)")
         #expect(report.events == nodes.reduce(0) { $0 + UInt64($1.inputCount) })
         #expect(report.metrics.crashes == 1 && report.metrics.elections > 0)
         for node in simulation.nodes {
@@ -155,7 +155,7 @@ struct RecordedClusterTests {
         #expect(!cluster.isComplete)
         var run = cluster.run()
         let isOver = run.advance()
-        #expect(isOver && run.differences.isEmpty && run.report.verdict == .held)
+        #expect(isOver && run.differences.isEmpty && run.report.verdictOfTestedLines == .held)
         #expect(throws: RecordedCluster.MergeError.self) {
             let node = try RecordedNode(Self.recorded.files[1])
             return try RecordedCluster([node, node])
@@ -257,7 +257,7 @@ struct RecordedClusterTests {
         }
         var run = try RecordedCluster(files.map { try RecordedNode($0) }).run()
         let isOver = run.advance()
-        #expect(isOver && run.differences.isEmpty && run.report.verdict == .held)
+        #expect(isOver && run.differences.isEmpty && run.report.verdictOfTestedLines == .held)
         for node in Self.recorded.simulation.nodes {
             let (told, real) = (run.simulation[node], Self.recorded.simulation[node])
             #expect(told.raft?.commitIndex == real.raft?.commitIndex)

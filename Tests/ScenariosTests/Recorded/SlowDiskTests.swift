@@ -78,7 +78,7 @@ struct SlowDiskTests {
               leaderless time < 5s
 
             """)
-        #expect(report.verdict == .held, "\(report.outcomes.map { $0.result })")
+        #expect(report.verdictOfTestedLines == .held, "\(report.outcomes.map { $0.result })")
         #expect(report.metrics.electionTime.statistic(.max) < .seconds(3))
     }
 }

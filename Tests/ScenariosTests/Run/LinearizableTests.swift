@@ -16,7 +16,7 @@ struct LinearizableTests {
     func holds() throws {
         let faults = "timeline\n  every 2s from 2s until 6s crash leader for 300ms\n  at 3s isolate n2 for 1s\n"
         let checked = try run(raft + clients + faults + demand)
-        #expect(checked.verdict == .held)
+        #expect(checked.verdictOfTestedLines == .held)
         let plain = try run(raft + clients + faults + "duration 8s\nexpect\n  always raft-safety\n")
         #expect(checked.digest == plain.digest && checked.events == plain.events)
     }
@@ -34,7 +34,7 @@ struct LinearizableTests {
         #expect(last.time > Instant(nanoseconds: 4_100_000_000) && last.event > 0 && last.node != NodeID(0))
         #expect(violation.evidence.allSatisfy { $0.text.contains("client") })
         let failure = try run(raft + clients + amnesia + "duration 8s\nexpect\n  failure linearizable\n")
-        #expect(failure.verdict == .held)
+        #expect(failure.verdictOfTestedLines == .held)
         guard case .holds = failure.outcomes[0].result else {
             Issue.record("the failure was not noticed")
             return
@@ -45,7 +45,7 @@ struct LinearizableTests {
     @Test("A run that is cut short is broken only by what happened until then")
     func until() throws {
         let early = Instant(nanoseconds: 4_000_000_000)
-        #expect(try run(raft + clients + amnesia + demand, until: early).verdict == .held)
+        #expect(try run(raft + clients + amnesia + demand, until: early).verdictOfTestedLines == .held)
         let spent = try run(raft + clients + amnesia + demand + "budget events 6000\n")
         #expect(spent.verdict == .broken)
     }
@@ -65,7 +65,7 @@ struct LinearizableTests {
         // A minority refuses or swallows what it is asked; both kinds occur, and the history explains all of it.
         let split = "timeline\n  at 2s isolate leader\n  at 5s heal everything\n"
         let report = try run(raft + clients + split + demand)
-        #expect(report.verdict == .held)
+        #expect(report.verdictOfTestedLines == .held)
         #expect(report.metrics.committed < report.metrics.proposals)
     }
 

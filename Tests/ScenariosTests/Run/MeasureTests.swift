@@ -100,7 +100,7 @@ struct MeasureTests {
     func probes() throws {
         let run = try finishedRun(
             """
-            duration 15s
+            duration 25s
             cluster nodes 3 run raft
             raft election-timeout 5s..6s heartbeat 500ms
             network latency 400ms..900ms

@@ -109,14 +109,14 @@ struct RecoveryTests {
 
     @Test("Its reads find a write that the last fault has lost")
     func finalReads() throws {
-        #expect(try report(.forgets, "expect\n  always linearizable").verdict == .held)
+        #expect(try report(.forgets, "expect\n  always linearizable").verdictOfTestedLines == .held)
         #expect(try report(.forgets, recovers + "\n  always linearizable").violation?.property.key == "linearizable")
     }
 
     @Test("A measured recovery leaves a note instead of a failure, and counts the time so far")
     func measured() throws {
         let report = try report(.silent, "expect\n  always linearizable\nmeasure\n  recovery time")
-        #expect(report.verdict == .held && report.recoveryShortfall?.hasPrefix("no \"get\"") == true)
+        #expect(report.verdictOfTestedLines == .held && report.recoveryShortfall?.hasPrefix("no \"get\"") == true)
         #expect(report.measures == [nil] && report.hasUnfinishedMeasure)
     }
 

@@ -41,7 +41,7 @@ struct ReseedTests {
             #expect(run.simulation.digest == other.simulation.digest)
             _ = run.advance()
             digests.append(run.report.digest.value)
-            #expect(run.report.verdict == .held)
+            #expect(run.report.verdictOfTestedLines == .held)
         }
         #expect(Set(digests).count == 3)
     }
@@ -64,7 +64,7 @@ struct ReseedTests {
     func quiet() throws {
         let timeline = "timeline\n  at 1s  crash n1 for 1s\n  at 11s  reseed 5\n"
         let text = "cluster\n  nodes 3\n  run raft\nduration 12s\n" + timeline + "expect\n  always raft-settles\n"
-        #expect(try ScenariosTests.run(text).verdict == .held)
+        #expect(try ScenariosTests.run(text).verdictOfTestedLines == .held)
     }
 }
 
@@ -114,7 +114,7 @@ struct SyncCrashTests {
         let run = try run("crash n1 before sync 9 losing unsynced for 300ms")
         #expect(run.report.metrics.restarts == 1)
         #expect(run.simulation.status(of: NodeID(1)) == .running)
-        #expect(run.report.verdict == .held)
+        #expect(run.report.verdictOfTestedLines == .held)
         #expect(run.report.metrics.committed > 20)
     }
 
@@ -145,7 +145,7 @@ struct LinkPriorityTests {
     func waits() throws {
         let quick = try run(body(""))
         let slow = try run(body("schedule pct depth 3 delay 60ms period 200"))
-        #expect(slow.verdict == .held && quick.verdict == .held)
+        #expect(slow.verdictOfTestedLines == .held && quick.verdictOfTestedLines == .held)
         #expect(quick.metrics.commitLatency.statistic(.max) < Interval.milliseconds(10))
         #expect(slow.metrics.commitLatency.statistic(.max) > Interval.milliseconds(30))
         // A round trip takes two waits at most.

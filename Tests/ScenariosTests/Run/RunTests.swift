@@ -41,7 +41,7 @@ struct RunTests {
                   elections == 1
                   committed >= 140
                 """)
-        #expect(report.verdict == .held)
+        #expect(report.verdictOfTestedLines == .held)
         #expect(report.metrics.commitLatency.count == Int(report.metrics.committed))
         #expect(report.end == seconds(5))
     }
@@ -112,7 +112,7 @@ struct RunTests {
                   within 1s after heal: one leader
                   leader changes >= 1
                 """)
-        #expect(report.verdict == .held)
+        #expect(report.verdictOfTestedLines == .held)
         #expect(report.metrics.lostMessages > 0)
     }
 
@@ -135,7 +135,7 @@ struct RunTests {
                   crashes == 2
                   restarts == 2
                 """)
-        #expect(report.verdict == .held)
+        #expect(report.verdictOfTestedLines == .held)
     }
 
     @Test("An unmet expectation breaks the run, with evidence and the time")
@@ -160,15 +160,15 @@ struct RunTests {
     func digests() throws {
         func report(_ line: String) throws -> Report { try run(raft + "duration 2s\nexpect\n  \(line)\n") }
         let digest = try report("elections >= 1").digest
-        #expect(try report("digest 1 \(digest) version \(Run.digestVersion)").verdict == .held)
+        #expect(try report("digest 1 \(digest) version \(Run.digestVersion)").verdictOfTestedLines == .held)
         #expect(try report("digest 1 \(digest) version \(Run.digestVersion)").outcomes[0].note == nil)
         #expect(try report("digest 1 6d6573685f763031 version \(Run.digestVersion)").verdict == .broken)
         let other = try report("digest 1 6d6573685f763031 version \(Run.digestVersion + 1)")
-        #expect(other.verdict == .held)
+        #expect(other.verdictOfTestedLines == .held)
         let note = try #require(other.outcomes[0].note)
         #expect(note.hasPrefix("recorded by another build, not compared; this build gives: digest 1 \(digest)"))
         let renewed = try report(String(try #require(note.split(separator: ": ").last)))
-        #expect(renewed.verdict == .held)
+        #expect(renewed.verdictOfTestedLines == .held)
         #expect(renewed.outcomes[0].note == nil)
     }
 
@@ -208,14 +208,14 @@ struct RunTests {
                   always gossip-convergence
 
                 """)
-            #expect(report.verdict == verdict, "\(end): \(report.outcomes.map { $0.result })")
+            #expect(report.verdictOfTestedLines == verdict, "\(end): \(report.outcomes.map { $0.result })")
         }
     }
 
     @Test("An event that never occurs is not a silent pass")
     func vacuous() throws {
         let report = try run(raft + "duration 3s\nexpect\n  within 1s after n2 crashed: one leader\n")
-        #expect(report.verdict == .held)
+        #expect(report.verdictOfTestedLines == .held)
         #expect(report.outcomes[0].result == .unknown("\"n2 crashed\" did not happen"))
         #expect(report.outcomes[0].untested != nil)
     }
@@ -270,7 +270,7 @@ struct RunTests {
                   sometimes n1 paused
                   crashes >= 2
                 """)
-        #expect(report.verdict == .held)
+        #expect(report.verdictOfTestedLines == .held)
         #expect(report.outcomes[1].occurrences >= 1)
     }
 
@@ -337,7 +337,7 @@ struct FaultTests {
               within 2s after n2 restarted: one leader
               at end: caught up
             """)
-        #expect(report.verdict == .held, "\(report.outcomes.map { $0.result })")
+        #expect(report.verdictOfTestedLines == .held, "\(report.outcomes.map { $0.result })")
         #expect(report.outcomes[1].occurrences >= 10)
     }
 
@@ -385,7 +385,7 @@ struct FaultTests {
               at end: caught up
               sometimes all clear
             """)
-        #expect(report.verdict == .held)
+        #expect(report.verdictOfTestedLines == .held)
         #expect(report.outcomes[3].occurrences == 1)
     }
 
@@ -407,7 +407,7 @@ struct FaultTests {
                   at end: one leader
                   sometimes all clear
                 """)
-            #expect(report.verdict == .held, "chaos \(kind)")
+            #expect(report.verdictOfTestedLines == .held, "chaos \(kind)")
             #expect(report.outcomes[2].occurrences >= 3, "chaos \(kind)")
         }
     }
@@ -428,7 +428,7 @@ struct FaultTests {
               within 3s after n4 started: n4 knows "config:theme" = "dark"
               at end: converged
             """)
-        #expect(report.verdict == .held)
+        #expect(report.verdictOfTestedLines == .held)
     }
 }
 
@@ -455,7 +455,7 @@ struct GossipScenarioTests {
               within 4s after heal: converged
             """
         let report = try run(text.replacing("DURATION", with: "12s"))
-        #expect(report.verdict == .held)
+        #expect(report.verdictOfTestedLines == .held)
         #expect(report.metrics.writes == 3)
         #expect(try run(text.replacing("DURATION", with: "5s")).verdict == .unknown)
     }
@@ -478,7 +478,7 @@ struct GossipScenarioTests {
               always swim-safety
               deaths == 7
             """)
-        #expect(report.verdict == .held)
+        #expect(report.verdictOfTestedLines == .held)
         #expect(report.metrics.detectionTime.count == 7)
     }
 

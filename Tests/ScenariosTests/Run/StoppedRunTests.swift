@@ -46,6 +46,6 @@ struct StoppedRunTests {
             limit *= 2
         }
         #expect(wasStoppedInSearch)
-        #expect(run.report.verdict == .held && run.report.digest == direct.report.digest)
+        #expect(run.report.verdictOfTestedLines == .held && run.report.digest == direct.report.digest)
     }
 }

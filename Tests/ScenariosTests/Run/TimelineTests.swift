@@ -7,7 +7,7 @@ import Testing
 private func verdict(_ timeline: String, expect: String, duration: String = "8s") throws -> Verdict {
     try run(
         "duration \(duration)\ncluster\n  nodes 3\n  run raft\ntimeline\n\(timeline)\nexpect\n\(expect)\n"
-    ).verdict
+    ).verdictOfTestedLines
 }
 
 @Suite("What a line of the timeline means")

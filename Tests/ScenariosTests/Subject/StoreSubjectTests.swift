@@ -140,7 +140,7 @@ struct StoreSubjectTests {
         let clients = "workload kv\n  clients 3  rate 100/s  keys 2\n"
         let crash = "timeline\n  at 2s crash n1 losing unsynced for 100ms\n"
         let report = try report("disk fsync 1ms\n\(clients)\(crash)expect\n  always linearizable")
-        #expect(report.verdict == .held)
+        #expect(report.verdictOfTestedLines == .held)
         #expect(report.metrics.committed > 400)
     }
 
@@ -166,7 +166,7 @@ struct StoreSubjectTests {
         let scenario = try Scenario.parse([UInt8](text.utf8), knowing: Misanswering.vocabulary)
         var run = BasicRun<Misanswering>(scenario, seed: 1)
         while !run.advance() {}
-        #expect(run.report.verdict == (behavior == "put done" ? .held : .broken))
+        #expect(run.report.verdictOfTestedLines == (behavior == "put done" ? .held : .broken))
     }
 
     @Test("A store does not pass while one kind of operation never succeeds", arguments: 0...4, ["on", "off"])
@@ -226,7 +226,7 @@ struct StoreSubjectTests {
     func tagIsKind(_ kind: String) throws {
         let clients = "workload kv\n  on n2  rate 10/s\n"
         let report = try report("network loss 100% of central.\(kind)\n\(clients)expect\n  committed == 0")
-        #expect(report.verdict == .held)
+        #expect(report.verdictOfTestedLines == .held)
         // Both kinds leave their nodes, or only the first.
         #expect(report.metrics.lostMessages == (kind == "ask" ? report.metrics.messages : report.metrics.messages / 2))
     }

@@ -38,7 +38,7 @@ struct SubjectTests {
     @Test("Clients use them as a store, and what they see is checked")
     func clientsAreChecked() throws {
         let healthy = try report(cluster + clients + "expect\n  always linearizable\n  always relay-safety\n")
-        #expect(healthy.verdict == .held)
+        #expect(healthy.verdictOfTestedLines == .held)
         #expect(healthy.metrics.committed > 100)
         let stale = try report(
             cluster + "  relay local-reads on\n" + clients
@@ -75,7 +75,7 @@ struct SubjectTests {
         let report = try report(
             cluster + "workload own\n  rate 5/s\n  on n2\nexpect\n  within 3s: n2 pokes >= 3\n"
                 + "  at end: n2 role == relay\n  at end: all but n2 pokes == 0\n  max pokes >= 20\n")
-        #expect(report.verdict == .held, "\(report.outcomes.map { $0.result })")
+        #expect(report.verdictOfTestedLines == .held, "\(report.outcomes.map { $0.result })")
         #expect(report.codeMarks.map { "\($0.name) \($0.count)" } == ["poked often 22"])
     }
 
@@ -84,7 +84,7 @@ struct SubjectTests {
         let report = try report(
             cluster + clients + "timeline\n  at 1s  fault \"the answer is forgotten\" on n1 for 1s\n"
                 + "expect\n  always linearizable\n")
-        #expect(report.verdict == .held)
+        #expect(report.verdictOfTestedLines == .held)
         let mark = try #require(report.codeMarks.first { $0.isFault })
         #expect(mark.count > 0)
         #expect(report.metrics.committed > 20)

@@ -69,7 +69,7 @@ extension ScenarioGenerator {
         // Nodes without a link to the leader cannot catch up, so only progress is expected.
         recoveryTime += 6_000
         let start = faultEnd + recoveryTime - 10_000
-        workloads.append("workload propose clients 20 rate 2/s on n1..n3 from \(start)ms\n")
+        workloads.append("workload propose clients 30 rate 5/s on n1..n3 from \(start)ms\n")
         expect.append("at end: progress")
     }
 

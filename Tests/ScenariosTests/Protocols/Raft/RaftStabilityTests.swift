@@ -12,7 +12,9 @@ struct RaftStabilityTests {
     }
 
     private func expectPass(_ report: Report, sourceLocation: SourceLocation = #_sourceLocation) {
-        #expect(report.verdict == .held, "\(report.outcomes.map { $0.result })", sourceLocation: sourceLocation)
+        #expect(
+            report.verdictOfTestedLines == .held, "\(report.outcomes.map { $0.result })", sourceLocation: sourceLocation
+        )
         #expect(report.outcomes.compactMap { $0.untested?.reason } == [], sourceLocation: sourceLocation)
     }
 

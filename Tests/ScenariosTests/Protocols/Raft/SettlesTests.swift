@@ -32,7 +32,8 @@ struct SettlesTests {
 
     @Test("A group on a network that is faster than its election timeout settles")
     func healthy() throws {
-        #expect(try run(source("election-timeout 100ms..200ms  heartbeat 30ms", "loss 1%")).verdict == .held)
+        #expect(
+            try run(source("election-timeout 100ms..200ms  heartbeat 30ms", "loss 1%")).verdictOfTestedLines == .held)
     }
 
     @Test("A group whose votes never arrive is found to have no leader")
@@ -61,7 +62,7 @@ struct SettlesTests {
         let crash = "timeline\n  at 4s  crash n1, n2\n"
         let text = source("heartbeat 50ms", "loss 1%").replacing("expect\n", with: crash + "expect\n")
         let report = try run(text)
-        #expect(report.verdict == .held)
+        #expect(report.verdictOfTestedLines == .held)
         #expect(report.outcomes.first?.untested?.reason == "no majority was up at the end")
     }
 
@@ -96,7 +97,7 @@ struct SettlesTests {
             """
         let text = source("election-timeout 100ms..200ms  heartbeat 30ms  priority n1 5", "loss 0%")
         let report = try run(text.replacing("expect\n", with: timeline + "expect\n  at end: no leader\n"))
-        #expect(report.verdict == .held, "\(report.outcomes.map { $0.result })")
+        #expect(report.verdictOfTestedLines == .held, "\(report.outcomes.map { $0.result })")
         #expect(report.metrics.membershipChanges == 1)
     }
 
@@ -114,7 +115,7 @@ struct SettlesTests {
         let text = source("election-timeout 100ms..200ms  heartbeat 30ms  priority n1 5  voters n1..n2", "loss 0%")
             .replacing("nodes 3", with: "nodes 4")
         let report = try run(text.replacing("expect\n", with: timeline + "expect\n  at end: no leader\n"))
-        #expect(report.verdict == .held, "\(report.outcomes.map { $0.result })")
+        #expect(report.verdictOfTestedLines == .held, "\(report.outcomes.map { $0.result })")
         #expect(report.outcomes.last?.untested?.reason == "no majority was up at the end")
     }
 

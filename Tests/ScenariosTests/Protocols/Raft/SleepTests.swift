@@ -26,9 +26,9 @@ struct SleepTests {
 
     @Test("It wakes when its leader dies as soon as a failure detector says so, by SWIM or by heartbeats")
     func detectors() throws {
-        #expect(try run(source("raft, swim", "quiesce-after 4")).verdict == .held)
+        #expect(try run(source("raft, swim", "quiesce-after 4")).verdictOfTestedLines == .held)
         let heartbeats = source("raft, heartbeat", "quiesce-after 4\n  heartbeat interval 1s  suspect 3s  dead 5s")
-        #expect(try run(heartbeats).verdict == .held)
+        #expect(try run(heartbeats).verdictOfTestedLines == .held)
     }
 
     @Test("Without one it sleeps on, until the limit of its sleep")
@@ -37,7 +37,7 @@ struct SleepTests {
         #expect(unwatched.verdict == .broken)
         #expect(unwatched.metrics.elections == 1)
         let limited = try run(source("raft", "quiesce-after 4  sleep-limit 5s"))
-        #expect(limited.verdict == .held)
+        #expect(limited.verdictOfTestedLines == .held)
     }
 
     @Test("A sleeping group sends nothing at all; one that may not sleep keeps sending heartbeats")
@@ -70,7 +70,7 @@ struct SleepTests {
               within 3s: caught up
               at end: no leader
             """)
-        #expect(report.verdict == .held, "\(report.outcomes.map { $0.result })")
+        #expect(report.verdictOfTestedLines == .held, "\(report.outcomes.map { $0.result })")
         #expect(report.metrics.membershipChanges == 0)
     }
 }
