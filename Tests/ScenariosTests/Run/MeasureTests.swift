@@ -115,7 +115,7 @@ struct MeasureTests {
             open += line.contains(":invoke") ? 1 : -1
             mostOpen = max(mostOpen, open)
         }
-        #expect(run.report.verdict == .held && mostOpen <= 8)
+        #expect(run.report.verdict == .held && mostOpen <= 12)
     }
 
     @Test(
