@@ -51,6 +51,13 @@ struct EventQueue<Message: Sendable>: Sendable {
                 | UInt64(generation & 0xfff_ffff) << 36
         }
 
+        /// A timer, whose slot also takes the bits of the generation.
+        @inlinable
+        init(timer slot: Int, host: Int) {
+            self.init(.timer, host: host, slot: 0, generation: 0)
+            bits |= UInt64(truncatingIfNeeded: slot) << 26
+        }
+
         /// A delivery, as its slot in the slab.
         @inlinable
         init(delivery slot: Int) {
@@ -59,6 +66,7 @@ struct EventQueue<Message: Sendable>: Sendable {
 
         @inlinable var kind: Kind { Kind(rawValue: UInt8(truncatingIfNeeded: bits & 3)) ?? .delivery }
         @inlinable var deliverySlot: Int { Int(truncatingIfNeeded: bits >> 2) }
+        @inlinable var timerSlot: Int { Int(truncatingIfNeeded: bits >> 26) }
         @inlinable var host: Int { Int(truncatingIfNeeded: (bits >> 2) & 0xff_ffff) }
         @inlinable var slot: Int { Int(truncatingIfNeeded: (bits >> 26) & 0x3ff) }
         @inlinable var generation: UInt32 { UInt32(truncatingIfNeeded: bits >> 36) }

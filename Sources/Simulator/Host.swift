@@ -49,8 +49,8 @@ struct Host<Machine: StateMachine>: Sendable {
         ///
         /// A postponed timer keeps its entry, and is queued again when that is due.
         @usableFromInline var queuedAt = Int64.max
-        /// Queue entries with another generation are stale.
-        @usableFromInline var generation: UInt32 = 0
+        /// The sequence number of that entry; its other entries are stale.
+        @usableFromInline var queuedSequence: UInt64 = 0
 
         @inlinable
         init(_ timer: Machine.Timer) { self.timer = timer }
@@ -66,21 +66,18 @@ struct Host<Machine: StateMachine>: Sendable {
             self.sequence = sequence
             guard deadline < queuedAt else { return (false, false) }
             let leavesEntry = queuedAt != Int64.max
-            if leavesEntry { generation &+= 1 }
-            queuedAt = deadline
+            (queuedAt, queuedSequence) = (deadline, sequence)
             return (true, leavesEntry)
         }
 
         /// Handles one of this timer's queue entries when it becomes due.
         @inlinable
-        mutating func handleEntry(_ entryTime: Int64, _ entrySequence: UInt64, _ entryGeneration: UInt32)
-            -> TimerOutcome
-        {
-            guard generation & 0xfff_ffff == entryGeneration else { return .stale }
+        mutating func handleEntry(_ entryTime: Int64, _ entrySequence: UInt64) -> TimerOutcome {
+            guard entrySequence == queuedSequence else { return .stale }
             queuedAt = Int64.max
             guard isSet else { return .cancelled }
             guard deadline > entryTime || sequence > entrySequence else { return .due }
-            queuedAt = deadline
+            (queuedAt, queuedSequence) = (deadline, sequence)
             return .postponed
         }
     }
@@ -136,12 +133,20 @@ struct Host<Machine: StateMachine>: Sendable {
 
     @inlinable var hasWaiting: Bool { !backlog.isEmpty || !dueTimers.isEmpty }
 
-    /// Finds or adds a timer.
+    /// The number of timers that keep their slots, and so their order in the `steps` of a scenario.
+    @inlinable static var fixedTimerCount: Int { 16 }
+
+    /// Finds a timer, or gives it the slot of one that is not set, or a new one.
     ///
-    /// - Complexity: O(number of timers the machine ever named), a handful.
+    /// - Complexity: O(the most timers that were ever set at once).
     @inlinable
     mutating func slot(of timer: Machine.Timer) -> Int {
         for index in 0..<timers.count where timers[index].timer == timer { return index }
+        // A queue entry of the former timer serves the new one, as if the same timer were set again.
+        for index in timers.indices.dropFirst(Self.fixedTimerCount) where !timers[index].isSet {
+            timers[index].timer = timer
+            return index
+        }
         timers.append(TimerState(timer))
         return timers.count - 1
     }

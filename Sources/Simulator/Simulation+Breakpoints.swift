@@ -81,12 +81,10 @@ extension Simulation {
         case .timer:
             let host: Int = entry.payload.host
             guard breakpoints.stopsAtTimers, hosts[host].status == .running,
-                entry.payload.slot < hosts[host].timers.count
+                entry.payload.timerSlot < hosts[host].timers.count
             else { return nil }
-            var state = hosts[host].timers[entry.payload.slot]
-            guard case .due = state.handleEntry(entry.time, entry.sequence, entry.payload.generation) else {
-                return nil
-            }
+            var state = hosts[host].timers[entry.payload.timerSlot]
+            guard case .due = state.handleEntry(entry.time, entry.sequence) else { return nil }
             return (.timer(state.timer), id(host))
         case .disk, .wake: return nil
         }

@@ -157,17 +157,12 @@ extension Simulation {
     @inlinable
     mutating func setTimer(_ timer: Machine.Timer, in length: Interval, at host: Int) {
         let slot = hosts[host].slot(of: timer)
-        invariant(slot < 1 << 10, "a machine names at most 1,024 timers")
         let deadline = (now + length).nanoseconds
         let sequence = queue.takeSequence()
         let (needsEntry, leavesEntry) = hosts[host].timers[slot].set(deadline, sequence)
         guard needsEntry else { return }
         if leavesEntry { staleTimerCount += 1 }
-        let generation = hosts[host].timers[slot].generation
-        queue.heap.insert(
-            .init(
-                time: deadline, sequence: sequence,
-                payload: .init(.timer, host: host, slot: slot, generation: generation)))
+        queue.heap.insert(.init(time: deadline, sequence: sequence, payload: .init(timer: slot, host: host)))
         if staleTimerCount > 64 && staleTimerCount * 4 > queue.count { dropStaleTimers() }
     }
 
@@ -180,8 +175,8 @@ extension Simulation {
         queue.heap.filter { entry in
             guard entry.payload.kind == .timer else { return true }
             let timers = hosts[entry.payload.host].timers
-            return entry.payload.slot < timers.count
-                && timers[entry.payload.slot].generation & 0xfff_ffff == entry.payload.generation
+            let slot = entry.payload.timerSlot
+            return slot < timers.count && timers[slot].queuedSequence == entry.sequence
         }
         staleTimerCount = 0
     }

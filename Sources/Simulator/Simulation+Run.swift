@@ -55,6 +55,9 @@ extension Simulation {
         run(until: end, observing: &noObserver)
     }
 
+    /// Takes the time and the number of a later event without running anything, to end a run there.
+    package mutating func skip(to context: EventContext) { (currentTime, stepCount) = (context.time, context.event) }
+
     /// Runs the next event.
     ///
     /// - Returns: Whether there was one.
@@ -143,12 +146,12 @@ extension Simulation {
         _ entry: EventQueue<Machine.Message>.Entry, _ outbox: inout Outbox<Effect<Machine>>, _ observer: inout Watcher
     ) where Watcher.Machine == Machine {
         let host = entry.payload.host
-        let slot = entry.payload.slot
+        let slot = entry.payload.timerSlot
         guard slot < hosts[host].timers.count else {
             staleTimerCount -= 1
             return
         }
-        switch hosts[host].timers[slot].handleEntry(entry.time, entry.sequence, entry.payload.generation) {
+        switch hosts[host].timers[slot].handleEntry(entry.time, entry.sequence) {
         case .stale: staleTimerCount -= 1
         case .cancelled: break
         case .postponed:
@@ -191,6 +194,8 @@ extension Simulation {
     ) where Watcher.Machine == Machine {
         stepCount &+= 1
         let node = id(host)
+        activeNode = node
+        noteProgress?()
         observer.willStep(input, at: node, in: self)
         let local = hosts[host].clock.local(at: now)
         outbox.clockOffset = hosts[host].clock.offset
@@ -203,8 +208,12 @@ extension Simulation {
         if hosts[host].stepLength > .zero {
             hosts[host].busyUntil = (now + hosts[host].stepLength).nanoseconds
         }
-        while !outbox.isEmpty { execute(outbox.take(), at: host, local, &observer) }
+        while !outbox.isEmpty {
+            noteProgress?()
+            execute(outbox.take(), at: host, local, &observer)
+        }
         if !hosts[host].log.isIdle { startDisk(host, &observer) }
+        activeNode = NodeID(0)
     }
 
     /// Delivers a node's queued inputs, timers first, without interruption, so that stopping and resuming a run does

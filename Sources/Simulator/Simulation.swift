@@ -83,6 +83,10 @@ public struct Simulation<Machine: StateMachine>: Sendable {
     @usableFromInline var runningDigest = Digest()
     @usableFromInline var stepCount: UInt64 = 0
     @usableFromInline var sendingEvent: UInt64 = 0
+    /// The node that is starting or taking a step, to which a trap belongs; 0 between steps.
+    @usableFromInline package var activeNode = NodeID(0)
+    /// Called for every step and effect, so that a long run is not taken for an endless loop.
+    @usableFromInline package var noteProgress: (@Sendable () -> Void)?
 
     /// Virtual time.
     @inlinable
@@ -165,6 +169,7 @@ public struct Simulation<Machine: StateMachine>: Sendable {
     ) {
         for region in regions {
             let (id, random) = nextNode
+            noteProgress?()
             add(Host(make(id, random), .reseededFunction(make, random), disk.log), region)
         }
     }

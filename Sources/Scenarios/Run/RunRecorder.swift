@@ -57,6 +57,9 @@ public struct RunRecorder: Sendable {
     /// The assertions and coverage marks of the machines' code.
     @usableFromInline var assertions = AssertionTracker()
 
+    /// `nil` if a trap ends the process.
+    var trapGuard: TrapGuard?
+
     var hostReport: HostReport = HostReport()
     /// How many faults have begun, and when the latest did; `nil` while all nodes run and at most clocks are faulty.
     var latestFault: (number: UInt64, start: Instant)?

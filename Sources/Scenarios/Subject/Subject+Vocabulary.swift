@@ -7,17 +7,33 @@ extension Subject {
     ///
     /// - Complexity: That of making one machine.
     public static var vocabulary: Scenario.Vocabulary { Dialect.vocabulary }
+
+    /// A machine of the smallest cluster that the default settings allow, and its facts; `nil` if there is none.
+    static var sample: (machine: Machine, facts: [Fact])? {
+        let settings = Settings.blank
+        let trapGuard = openKinds == nil ? TrapGuard.of(Self.self) : nil
+        for count in 1...UInt64(256) where validationError(of: settings, nodeCount: Int(count)) == nil {
+            let nodes = (1...count).map { NodeID($0) }
+            var sample: (machine: Machine, facts: [Fact])?
+            func make() {
+                let plan = NodePlan(id: nodes[0], nodes: nodes, settings: settings, random: Random(seed: 1))
+                let machine = makeMachine(plan)
+                sample = (machine, facts(of: machine))
+            }
+            // No scenario has asked for this size, so a trap is no failure.
+            if let trapGuard { _ = trapGuard.call(make) } else { make() }
+            if let sample { return sample }
+        }
+        return nil
+    }
 }
 
 extension SubjectDialect {
     /// The standard words and those of the subject.
     public static var vocabulary: Scenario.Vocabulary {
         let name = Bytes(stringLiteral: Tested.name)
-        let id = NodeID(1)
-        let settings = Tested.Settings.blank
-        let sample = Tested.makeMachine(NodePlan(id: id, nodes: [id], settings: settings, random: Random(seed: 1)))
-        var custom = Scenario.CustomProtocol(name, settings: settings)
-        let facts = Tested.facts(of: sample)
+        var custom = Scenario.CustomProtocol(name, settings: Tested.Settings.blank)
+        let facts = Tested.sample?.facts ?? []
         custom.facts = facts.map { $0.name }
         custom.operations = Tested.operations.map { Bytes(stringLiteral: $0) }
         custom.faults = Tested.faults.map { Bytes(stringLiteral: $0) }

@@ -18,6 +18,7 @@ extension Simulation {
             case .missing, .damaged: return
             }
         }
+        activeNode = node
         if hosts[host].status == .absent {
             scheduleBitRot(host)
         } else {

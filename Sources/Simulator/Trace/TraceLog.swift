@@ -19,6 +19,8 @@ public struct TraceLog: Sendable {
     /// The lines so far; remove them from time to time with ``takeBytes()``.
     public private(set) var bytes: [UInt8] = []
     public let format: Format
+    /// The number of bytes up to the end of the input, while the line of a step lacks its effects.
+    private var inputEnd: Int?
 
     public init(format: Format = .jsonLines) {
         self.format = format
@@ -51,6 +53,7 @@ public struct TraceLog: Sendable {
         case .persisted(let ticket): appendInput("persisted", ticket.rawValue.description)
         case .restarted: appendInput("restarted", "")
         }
+        inputEnd = bytes.count
     }
 
     /// Ends the line of a step with the effects.
@@ -70,6 +73,17 @@ public struct TraceLog: Sendable {
             }
         }
         append(format == .jsonLines ? "]}\n" : "\n")
+        inputEnd = nil
+    }
+
+    /// Ends the line of a step that a trap has interrupted, or removes it if it lacks even its input.
+    package mutating func abandonStep() {
+        guard let end = inputEnd.take() else {
+            while let last = bytes.last, last != UInt8(ascii: "\n") { bytes.removeLast() }
+            return
+        }
+        bytes.removeLast(bytes.count - end)
+        append(format == .jsonLines ? ",\"fx\":[]}\n" : "\n")
     }
 
     /// Writes a line about an event outside of the machines.

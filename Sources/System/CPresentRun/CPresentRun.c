@@ -1,4 +1,5 @@
 #include "CPresentRun.h"
+#include "Guard.h"
 
 #include <pthread.h>
 #include <signal.h>
@@ -22,6 +23,7 @@ static void tell(void) {
 }
 
 static void take(int signal_number, siginfo_t *info, void *context) {
+    if (leave_guarded_call(signal_number, info, context)) return;
     // Print first, because another thread may terminate the process at any time.
     tell();
     for (int i = 0; i < crash_count; i++) {
@@ -61,10 +63,14 @@ static void add_stack(void) {
     if (stack.ss_sp) sigaltstack(&stack, NULL);
 }
 
-void set_present_run(const char *name) {
+void handle_crashes(void) {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once(&once, install);
     add_stack();
+}
+
+void set_present_run(const char *name) {
+    handle_crashes();
     size_t length = name ? strnlen(name, sizeof present - 1) : 0;
     if (length > 0) memcpy(present, name, length);
     present[length] = 0;

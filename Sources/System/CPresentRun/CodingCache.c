@@ -1,4 +1,5 @@
 #include "CPresentRun.h"
+#include "Guard.h"
 
 #include <pthread.h>
 
@@ -24,3 +25,8 @@ void set_coding_cache(void *cache, void (*release)(void *)) {
 }
 
 void *coding_cache(void) { return own_cache; }
+
+void forget_coding_cache(void) {
+    if (own_cache) pthread_setspecific(key, NULL);
+    own_cache = NULL;
+}

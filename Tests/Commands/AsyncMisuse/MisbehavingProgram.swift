@@ -3,7 +3,6 @@ import Foundation
 import MeshHarness
 
 /// An async program whose settings each enable a misuse that crashes a run or makes it nondeterministic.
-@main
 struct MisbehavingProgram: Program {
     static var name: StaticString { "slip" }
 
@@ -31,6 +30,8 @@ struct MisbehavingProgram: Program {
         var traps = false
         /// A function recurses infinitely.
         var recurses = false
+        /// The program aborts the process.
+        var aborts = false
 
         static var blank: Settings { Settings() }
         mutating func code(_ fields: inout FieldCoder) throws(WireError) {
@@ -43,6 +44,7 @@ struct MisbehavingProgram: Program {
             try fields.field("throws", &throwsError)
             try fields.field("traps", &traps)
             try fields.field("recurses", &recurses)
+            try fields.field("aborts", &aborts)
         }
     }
 
@@ -72,6 +74,7 @@ struct MisbehavingProgram: Program {
         try await node.clock.sleep(for: .seconds(1))
         guard node.id == node.nodes[1] else { return }
         if node.settings.throwsError { throw Refusal() }
+        if node.settings.aborts { abort() }
         if node.settings.traps { node.output(Self.value(at: node.nodes.count)) }
         if node.settings.recurses { node.output(Self.depth(of: node.id.rawValue)) }
     }

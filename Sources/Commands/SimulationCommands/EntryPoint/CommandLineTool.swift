@@ -4,6 +4,7 @@ import MeshCore
 import ProcessSimulation
 import Scenarios
 import Synchronization
+import TrapHandling
 
 /// The executable that runs the subcommands: `mesh` itself, or an application with custom protocols.
 package struct CommandLineTool: Sendable {
@@ -39,6 +40,7 @@ package struct CommandLineTool: Sendable {
 
     /// Makes this tool the one that the subcommands, the campaigns and the messages refer to.
     func install() {
+        TrapHandling.install()
         Self.storage.withLock { $0 = self }
         SubjectCatalog.current = SubjectCatalog(
             custom: customSubjects, external: [ExternalKind(), MaelstromKind(), ProcessKind()],

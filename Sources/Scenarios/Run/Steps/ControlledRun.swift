@@ -91,9 +91,15 @@ package struct ControlledRun<Tested: Subject>: Sendable {
     /// Performs a step, and returns whether it was possible.
     @specialized(where Tested == MeshSubject)
     package mutating func perform(_ step: Scenario.Step) -> Bool {
-        guard run.perform(step) == nil else { return false }
-        if !run.observers.notices.isEmpty { hasNewResponse = true }
-        run.serveClients()
+        var (isPossible, hasResponse) = (true, false)
+        run.guarded { run in
+            isPossible = run.perform(step) == nil
+            guard isPossible else { return }
+            hasResponse = !run.observers.notices.isEmpty
+            run.serveClients()
+        }
+        guard isPossible else { return false }
+        if hasResponse { hasNewResponse = true }
         // The history needs the order of its events, which equal times would lose.
         let now = run.now
         run.clients.history?.backdate(ifChangedAt: now)
@@ -106,7 +112,7 @@ package struct ControlledRun<Tested: Subject>: Sendable {
     @specialized(where Tested == MeshSubject)
     package mutating func findViolation() -> Violation? {
         var observers = run.observers
-        observers.checkAtEnd(run.simulation)
+        if !run.isFinished, let trap = observers.checkAtEndGuarded(run.simulation) { return trap }
         if observers.recorder.isViolated {
             let recorder = observers.recorder
             let all = observers.checkers.violations + observers.propertyChecker.violations

@@ -57,22 +57,19 @@ struct AsyncMisuseTests {
         #expect(result.error.contains(text))
     }
 
-    @Test("A trap and an endless recursion name the command that repeats the run", arguments: ["traps", "recurses"])
-    func crashes(_ mistake: String) throws {
-        let result = try replay(mistake)
-        #expect(result.status != 0, "\(result.output)\(result.error)")
-        #expect(result.error.contains(/\ncrashed in the run of: async-misuse replay .*test.mesh --seed 7\n/))
+    @Test(
+        "A trap and an endless recursion in a task break each run",
+        arguments: [("traps", "Index out of range"), ("recurses", "the stack overflows")])
+    func traps(_ mistake: String, _ text: String) throws {
+        let result = try replay(mistake, seeds: "7..9")
+        #expect(result.status == 1 && result.output.contains(text), "\(result)")
     }
 
-    @Test("A campaign names the seed that traps")
-    func campaign() throws {
-        // This generated scenario has "traps on" and no other misuse.
-        let result = try MeshCommand.run(
-            ["fuzz", "--seeds", "222+1", "--shrink-budget", "0"], environment: ["SWIFT_BACKTRACE": "enable=no"],
-            program: "async-misuse")
-        #expect(
-            result.error.contains(/crashed in the run of: async-misuse fuzz --profile slip --seeds [0-9]+\+1 --explore/)
-        )
+    @Test("Any other crash names the command that repeats the run")
+    func crashes() throws {
+        let result = try replay("aborts")
+        #expect(result.status != 0, "\(result.output)\(result.error)")
+        #expect(result.error.contains(/\ncrashed in the run of: async-misuse replay .*test.mesh --seed 7\n/))
     }
 
     @Test("An error that ends a program is named")

@@ -3,7 +3,7 @@ import CommandSupport
 
 /// The command line that reproduces a run.
 ///
-/// If a state machine traps, the process dies immediately and prints this command as its last line.
+/// If the process crashes, it prints this command as its last line.
 package struct ReproCommand: Sendable {
     private let command: String
 

@@ -41,6 +41,8 @@ enum SwiftRuntime {
             give_up: { TaskReaper.replaceThread() },
             leave: { action in SwiftRuntime.current?.reportUnsimulated(unsafe String(cString: action)) })
         node_thread_attach(calls)
+        // A trap abandons the turn of its node.
+        set_trap_clean_up { SwiftRuntime.current?.endTurn() }
         if !adoptsTasks() { unsafe node_thread_stop("does not run new tasks on their node's executor") }
     }()
 

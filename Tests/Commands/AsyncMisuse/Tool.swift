@@ -1,0 +1,6 @@
+import MeshHarness
+
+@main
+enum Tool {
+    static func main() { MeshHarness.main(MisbehavingProgram.self, BrittleMachine.self) }
+}
