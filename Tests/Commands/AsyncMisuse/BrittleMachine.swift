@@ -14,7 +14,11 @@ struct BrittleMachine: StateMachine {
     struct Output: Traceable {
         let mistake: Mistake?
 
-        var description: String { mistake == .description ? fatalError("there are no words") : "restarted" }
+        var description: String {
+            if mistake == .description { fatalError("there are no words") }
+            return "restarted"
+        }
+
         func digest(into digest: inout Digest) {}
     }
     typealias Command = UInt64

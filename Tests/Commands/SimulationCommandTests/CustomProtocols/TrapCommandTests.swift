@@ -69,13 +69,13 @@ struct TrapCommandTests {
     @Test("A trace ends with the step that traps, also if the trace itself causes the trap", arguments: [0, 7])
     func trace(_ mistake: Int) throws {
         try run("trace", mistake: mistake) { result, _ in
-            #expect(result.output.contains(/n2.*ping.*\n.*n2.*traps/), "\(result)")
+            #expect(result.output.contains(/timer ping.*\n.*traps/), "\(result)")
         }
     }
 
     @Test("The debugger can show the nodes after a trap")
     func debugger() throws {
-        try run("debug", mistake: 0, input: "run\nnodes\n") { result, _ in
+        try run("debug", mistake: 0, input: "end\nnodes\n") { result, _ in
             #expect(result.output.contains("Index out of range") && result.output.contains("starts 2"), "\(result)")
         }
     }
