@@ -37,9 +37,11 @@ typedef __attribute__((swiftcall)) void swift_closure(__attribute__((swift_conte
 #include <unwind.h>
 
 #ifdef __x86_64__
+#define FRAME_POINTER_REGISTER 6
 #define PROGRAM_COUNTER(context) ((uintptr_t)(context)->uc_mcontext.gregs[REG_RIP])
 #define STACK_POINTER(context) ((uintptr_t)(context)->uc_mcontext.gregs[REG_RSP])
 #else
+#define FRAME_POINTER_REGISTER 29
 #define PROGRAM_COUNTER(context) ((uintptr_t)(context)->uc_mcontext.pc)
 #define STACK_POINTER(context) ((uintptr_t)(context)->uc_mcontext.sp)
 #endif
@@ -80,7 +82,7 @@ static struct object object_of(void *function) {
     return object;
 }
 
-// The code under test is linked into the same file as this code. A library may hold a lock, but that code does not.
+// The code under test is linked into the same file as this code. The C library is never left, since it takes locks.
 static struct object program, c_library;
 
 const char *program_path(void) {
@@ -100,20 +102,29 @@ struct stack {
     } frames[trap_frame_limit];
 };
 
+static void add_frame(struct stack *stack, uintptr_t address) {
+    // A return address may belong to the line after the call.
+    if (stack->count > 0) address--;
+    uintptr_t function = (uintptr_t)_Unwind_FindEnclosingFunction((void *)(address + 1));
+    stack->frames[stack->count++] = (struct frame){address, function};
+}
+
 struct walk {
     struct stack *stack;
     uintptr_t first_address, bottom;
+    // That of the last frame; 0 once the walk has reached the bottom.
+    uintptr_t frame_pointer;
 };
 
-static _Unwind_Reason_Code add_frame(struct _Unwind_Context *context, void *argument) {
+static _Unwind_Reason_Code visit_frame(struct _Unwind_Context *context, void *argument) {
     struct walk *walk = argument;
     struct stack *stack = walk->stack;
     uintptr_t address = _Unwind_GetIP(context);
     if (stack->count == 0 && address != walk->first_address) return _URC_NO_REASON;
+    walk->frame_pointer = 0;
     if (stack->count > 0 && _Unwind_GetCFA(context) > walk->bottom) return _URC_END_OF_STACK;
-    // A return address may belong to the line after the call.
-    if (stack->count > 0) address--;
-    stack->frames[stack->count++] = (struct frame){address, _Unwind_GetRegionStart(context)};
+    add_frame(stack, address);
+    walk->frame_pointer = _Unwind_GetGR(context, FRAME_POINTER_REGISTER);
     return stack->count < trap_frame_limit ? _URC_NO_REASON : _URC_END_OF_STACK;
 }
 
@@ -140,13 +151,33 @@ struct guard {
 static _Thread_local struct guard *volatile guard;
 static _Thread_local struct object concurrency;
 
+// The thread's search for an endless loop.
+static _Thread_local struct {
+    timer_t timer;
+    bool has_timer;
+    volatile bool is_ticking;
+    unsigned long progress;
+    long ticks, samples;
+    // The frames that every sample of this step has had; the innermost of them contains the loop.
+    struct stack common;
+} watch;
+
 static void read_stack(struct stack *stack, const ucontext_t *context) {
     stack->count = 0;
-    _Unwind_Backtrace(add_frame, &(struct walk){stack, PROGRAM_COUNTER(context), (uintptr_t)guard});
+    struct walk walk = {stack, PROGRAM_COUNTER(context), (uintptr_t)guard, 0};
+    _Unwind_Backtrace(visit_frame, &walk);
+    // The unwinder stops at helpers of the Swift compiler, which have no tables. Frame pointers lead on from there.
+    uintptr_t lowest = STACK_POINTER(context), pointer = walk.frame_pointer;
+    while (stack->count < trap_frame_limit && pointer >= lowest && pointer < walk.bottom && pointer % 8 == 0) {
+        add_frame(stack, ((uintptr_t *)pointer)[1]);
+        lowest = pointer + 1;
+        pointer = ((uintptr_t *)pointer)[0];
+    }
 }
 
 // Jumps from a signal handler to the innermost guard.
 static _Noreturn void leave(enum trap_kind kind, const struct stack *stack, const ucontext_t *context) {
+    watch.ticks = 0;
     trap.kind = kind;
     trap.frame_count = 0;
     for (int i = 0; i < stack->count; i++) {
@@ -233,16 +264,6 @@ static struct stack known_loops[known_loop_limit];
 static _Atomic bool is_known[known_loop_limit];
 static _Atomic unsigned known_loop_count;
 
-static _Thread_local struct {
-    timer_t timer;
-    bool has_timer;
-    volatile bool is_ticking;
-    unsigned long progress;
-    long ticks, samples;
-    // The frames that every sample of this step has had; the innermost of them contains the loop.
-    struct stack common;
-} watch;
-
 static void set_ticking(bool is_ticking) {
     struct timespec period = {0, is_ticking ? tick_nanoseconds : 0};
     watch.is_ticking = is_ticking;
@@ -264,7 +285,8 @@ static void keep_common_frames(struct stack *common, const struct stack *sample)
 static const struct stack *known_loop_in(const struct stack *stack) {
     for (int loop = 0; loop < known_loop_limit; loop++) {
         for (int i = 0; is_known[loop] && i < stack->count; i++) {
-            if (stack->frames[i].function == known_loops[loop].frames[0].function) return &known_loops[loop];
+            uintptr_t function = stack->frames[i].function;
+            if (function && function == known_loops[loop].frames[0].function) return &known_loops[loop];
         }
     }
     return NULL;
@@ -280,7 +302,7 @@ static void tick(int signal_number, siginfo_t *info, void *context) {
         return;
     }
     watch.ticks += 1 + info->si_overrun;
-    if (lent_page || !holds(&program, PROGRAM_COUNTER((ucontext_t *)context))) return;
+    if (lent_page || holds(&c_library, PROGRAM_COUNTER((ucontext_t *)context))) return;
     struct stack sample;
     read_stack(&sample, context);
     if (sample.count > 0) keep_common_frames(&watch.common, &sample);
@@ -293,7 +315,6 @@ static void tick(int signal_number, siginfo_t *info, void *context) {
         unsigned index = known_loop_count++;
         if (index < known_loop_limit) known_loops[index] = *loop, is_known[index] = true;
     }
-    watch.ticks = 0;
     leave(trap_kind_endless_loop, loop, context);
 }
 
