@@ -66,10 +66,10 @@ struct TrapCommandTests {
         }
     }
 
-    @Test("A trace ends with the step that traps, also if the trace itself causes the trap", arguments: [0, 7])
+    @Test("A trace ends with the trap, also if the trace itself causes the trap", arguments: [0, 7])
     func trace(_ mistake: Int) throws {
         try run("trace", mistake: mistake) { result, _ in
-            #expect(result.output.contains(/timer ping.*\n.*traps/), "\(result)")
+            #expect(result.output.contains(/700ms .* traps.*\n$/), "\(result)")
         }
     }
 
