@@ -236,9 +236,7 @@ extension TextPrinter {
             for reason in report.unknownReasons { Terminal.print("    unknown: \(reason)") }
         }
         if report.verdict == .broken {
-            // Properties that every run must satisfy do not appear as expectations in the file.
-            let isListed = report.outcomes.contains { if case .broken = $0.result { true } else { false } }
-            if !isListed, let violation = report.violation { explain(violation, [], isOfPrograms: isOfPrograms) }
+            unlistedViolation(report, isOfPrograms: isOfPrograms)
             let explanation = FailureExplanation(report, of: file.scenario, until: options.until)
             for line in explanation?.context ?? [] { Terminal.print("  " + line) }
             if explanation?.record.showsLastEvents ?? true {
@@ -284,6 +282,13 @@ extension TextPrinter {
             let nodePrefix = evidence.node.rawValue == 0 ? "" : "\(evidence.node) "
             Terminal.print("      event \(evidence.event) at \(evidence.time): \(nodePrefix)\(evidence.text)")
         }
+    }
+
+    /// Prints the violation of a property that every run must satisfy, which is not an expectation in the file.
+    static func unlistedViolation(_ report: Report, isOfPrograms: Bool = false) {
+        let isListed = report.outcomes.contains { if case .broken = $0.result { true } else { false } }
+        guard report.verdict == .broken, !isListed, let violation = report.violation else { return }
+        explain(violation, [], isOfPrograms: isOfPrograms)
     }
 
     /// Repeats a broken run, which must be set up to trace as text, and prints the end of its trace.

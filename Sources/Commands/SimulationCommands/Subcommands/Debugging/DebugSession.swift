@@ -115,7 +115,12 @@ extension DebugSession {
         }
         if command == "step" || command == "until" { showTrace() }
         let reached = debugger.position
-        if reached.isOver { TextPrinter.seed(reached.report) } else { Terminal.print(debugger.overview[0]) }
+        if reached.isOver {
+            TextPrinter.seed(reached.report)
+            TextPrinter.unlistedViolation(reached.report)
+        } else {
+            Terminal.print(debugger.overview[0])
+        }
     }
 
     private func count(_ text: String) throws -> UInt64 {
