@@ -70,6 +70,7 @@ extension Scenario.Workload: SettingList {
             keys = Scenario.Keys(count: count, choice: isZipf ? .zipf : .uniform)
         }
         try c.field("values", &valueSize, .size)
+        if kind == .kv { try c.field("empty-values", &emptyValues, .share) }
         if try c.hasSetting("reads", reads != nil) {
             let path = try c.choice(reads ?? .log, among: Keywords.readPaths, "log or index")
             try requireResponses("reads", by: &c)

@@ -110,6 +110,7 @@ extension SettingSampler {
         if let target = workload.target { sampled.target = sample(target) }
         sampled.retry = sample(workload.retry)
         sampled.timeout = sample(workload.timeout)
+        sampled.emptyValues = sample(workload.emptyValues)
         return sampled
     }
 

@@ -24,6 +24,9 @@ extension Scenario {
         /// The size of a value, or `nil` for the workload's default.
         public var valueSize: Setting<Size>?
 
+        /// The share of the writes of `workload kv` whose value is empty.
+        package var emptyValues: Setting<Ratio>?
+
         /// The path by which a `get` is answered; `nil` means through the log.
         public var reads: ReadPath?
 

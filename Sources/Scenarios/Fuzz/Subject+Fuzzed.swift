@@ -61,6 +61,7 @@ extension Subject {
         }
         var scenario = try Scenario.parse(Array(generator.text.utf8), knowing: vocabulary)
         if generator.chooser.chance(50, "own settings") { scenario.randomizeSettings(generator.chooser, of: custom) }
+        if !isProgram { scenario.randomizeClients(within: clientContract, seed: seed) }
         return scenario.sampled(seed: seed)
     }
 

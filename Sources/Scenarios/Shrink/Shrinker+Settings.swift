@@ -124,7 +124,7 @@ extension Scenario.Workload {
         [
             // Retries without sessions apply a write twice in any system.
             { $0.retry = nil }, { if $0.retry == nil { $0.sessions = nil } }, { $0.reads = nil },
-            { $0.valueSize = nil },
+            { $0.valueSize = nil }, { $0.emptyValues = nil },
             // An audit would fail for another reason at a node that serves nothing.
             { if $0.command == nil { $0.target = nil } },
             // A changed server may take longer to start.

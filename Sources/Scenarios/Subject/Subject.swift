@@ -43,6 +43,9 @@ public protocol Subject: Sendable {
     /// A reply to the ``CustomOperation/number`` of an own operation tells campaigns whether it succeeded.
     static func answer(in output: Machine.Output) -> KeyValueStore.Reply?
 
+    /// The values that the clients of a campaign may write, and whether they may retry.
+    static var clientContract: ClientContract { get }
+
     /// The operations of `workload own`.
     static var operations: [StaticString] { get }
 
@@ -123,6 +126,8 @@ extension Subject {
     public static func command(for request: KeyValueStore.Request) -> Machine.Command? { nil }
     /// `nil`: no output answers a client.
     public static func answer(in output: Machine.Output) -> KeyValueStore.Reply? { nil }
+    /// Values of 0 to 4,096 bytes, and no retries.
+    public static var clientContract: ClientContract { ClientContract() }
     public static var operations: [StaticString] { [] }
     /// All operations.
     public static var defaultOperations: [StaticString] { operations }
@@ -182,6 +187,8 @@ public struct DynamicMessageKinds: Sendable {
     package var checksReplies: @Sendable (Scenario) -> Bool = { _ in false }
     /// The eventual property that checks those replies.
     package var replyProperty: Property?
+    /// What a scenario's machines declare in place of ``Subject/clientContract``; `nil` if values are numbers.
+    package var clientContract: @Sendable (Scenario) -> ClientContract? = { _ in nil }
     /// Returns a new value for ``NodePlan/run``.
     package var makeRunNumber: @Sendable () -> UInt64 = { 0 }
 

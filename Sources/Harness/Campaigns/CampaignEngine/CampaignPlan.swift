@@ -93,6 +93,9 @@ package struct CampaignPlan: Sendable {
         let caches: [CalmRunCache] = calmRuns[Int(campaignIndex(index) % UInt64(files.count))]
         let cache: CalmRunCache? = aiming == .never ? nil : caches[Int(job.seed % UInt64(caches.count))]
         let calm: CalmRun? = ReproCommand(command).during { cache?.run(of: job.scenario, shouldStop: shouldStop) }
+        if let contract = job.scenario.clientContract {
+            job.scenario.randomizeClients(within: contract, seed: job.seed)
+        }
         var generator: FaultGenerator = FaultGenerator(job.scenario, calm: calm, seed: job.seed)
         job.scenario = generator.generateRounds()
         job.generator = generator
@@ -194,5 +197,13 @@ package struct CampaignPlan: Sendable {
         // Every run of whole processes starts them anew.
         guard index.nonzeroBitCount <= 1, job.scenario.policy.cost == .steps else { return false }
         return index == 0 || index >= 256 || job.scenario.runsOwnSwiftCode
+    }
+}
+
+extension Scenario {
+    /// What generated clients may ask of the user's protocol or program; `nil` for other subjects.
+    fileprivate var clientContract: ClientContract? {
+        let subject: any Subject.Type = SubjectCatalog.current.subject(for: cluster.custom?.name)
+        return runsOwnSwiftCode ? subject.clientContract : subject.openKinds?.clientContract(self)
     }
 }

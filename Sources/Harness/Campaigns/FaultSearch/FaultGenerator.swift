@@ -93,6 +93,16 @@ package struct FaultGenerator: Sendable {
         return scenario
     }
 
+    /// Returns a generated scenario with a few more faults, which end before it heals.
+    mutating func generateFaults(before end: Milliseconds) -> Scenario {
+        window = end / 8...max(end - 1, end / 8)
+        timeout = max(window.count / 8, 1)
+        chooseSources()
+        if !sources.isEmpty { addFaults(draws.number(2...6), in: window) }
+        scenario.faults = nil
+        return scenario
+    }
+
     mutating func chooseSources() {
         sources = []
         for source in allowed {

@@ -163,9 +163,12 @@ extension BasicRun {
     @inline(__always)
     func key(_ index: Int) -> Bytes { workloads[index].keys.key(chosenBy: bits(index, 2)) }
 
-    /// A value that is unique in the run, padded to the stated size.
+    /// A value that is unique in the run, padded to the stated size, unless it is one of the empty ones.
     @inline(__always)
     func value(_ index: Int) -> Bytes {
+        if let share = workloads[index].workload.emptyValues, Random.isHit(share.value, from: bits(index, 16)) {
+            return Bytes()
+        }
         let size = Int(clamping: workloads[index].workload.valueSize?.value.bytes ?? 0)
         return Bytes(valueOfWorkload: index, operation: workloads[index].operationCount, paddedTo: size)
     }

@@ -1,4 +1,5 @@
 import CommandArguments
+import FaultSearch
 import MeshCore
 package import Scenarios
 import Synchronization
@@ -12,27 +13,33 @@ package struct ScenarioProfile: Sendable {
     package let name: String
     /// The values of `--set`.
     private(set) var pins: [PinnedSetting] = []
-    /// The values of `--without`.
-    package var omittedFaults: [FaultKind] { Self.omissionParts(Self.pinnedParts(name)?.original ?? name)?.kinds ?? [] }
+    /// The kinds of fault that no branch of a scenario may add.
+    package let omittedFaults: [FaultKind]
     package let policy: CampaignPolicy
     /// Returns what the generated scenarios cannot check, which may take runs to find out.
     package let warnings: @Sendable () -> [String]
     let generate: @Sendable (_ seed: UInt64) throws -> Scenario
 
     package init(
-        name: String, policy: CampaignPolicy = .stateMachines, warnings: @escaping @Sendable () -> [String] = { [] },
+        name: String, policy: CampaignPolicy = .stateMachines, omittedFaults: [FaultKind] = [],
+        warnings: @escaping @Sendable () -> [String] = { [] },
         generate: @escaping @Sendable (_ seed: UInt64) throws -> Scenario
     ) {
         self.name = name
         self.policy = policy
+        self.omittedFaults = omittedFaults
         self.warnings = warnings
         self.generate = generate
     }
 
     /// A profile of the same subject with other scenarios.
     private func variant(
-        _ name: String, generate: @escaping @Sendable (_ seed: UInt64) throws -> Scenario
-    ) -> ScenarioProfile { ScenarioProfile(name: name, policy: policy, warnings: warnings, generate: generate) }
+        _ name: String, omitting kinds: [FaultKind] = [],
+        generate: @escaping @Sendable (_ seed: UInt64) throws -> Scenario
+    ) -> ScenarioProfile {
+        ScenarioProfile(
+            name: name, policy: policy, omittedFaults: omittedFaults + kinds, warnings: warnings, generate: generate)
+    }
 
     /// The values of `--profile`: the application's custom protocols, then the built-in profiles; the first is the
     /// default.
@@ -110,24 +117,33 @@ package struct ScenarioProfile: Sendable {
         return parts.count == 3 && parts[0] == "set" ? (parts[1], parts[2]) : nil
     }
 
-    /// Takes apart the name of a profile without some faults: `without:`, their kinds, a colon and the original name.
-    private static func omissionParts(_ name: String) -> (kinds: [FaultKind], original: String)? {
+    /// Takes apart the name of a profile with selected faults: `faults:` or `without:`, their kinds, a colon and the
+    /// original name.
+    private static func faultParts(_ name: String) -> (option: String, kinds: [FaultKind], original: String)? {
         let parts = name.split(separator: ":", maxSplits: 2).map(String.init)
-        guard parts.count == 3, parts[0] == "without" else { return nil }
-        return (parts[1].split(separator: ",").compactMap { FaultKind(rawValue: String($0)) }, parts[2])
+        guard parts.count == 3, parts[0] == "faults" || parts[0] == "without" else { return nil }
+        return (parts[0], parts[1].split(separator: ",").compactMap { FaultKind(rawValue: String($0)) }, parts[2])
     }
 
     /// The profile that `--without` makes of this one.
     package func omitting(_ kinds: [FaultKind]) -> ScenarioProfile {
-        variant("without:\(kinds.map(\.rawValue).joined(separator: ",")):\(name)") { seed in
+        variant("without:\(kinds.map(\.rawValue).joined(separator: ",")):\(name)", omitting: kinds) { seed in
             try generate(seed).without(kinds)
         }
     }
 
-    /// The name without what `--set`, `--without` and `--byzantine` have added.
+    /// The profile that `--faults` makes of this one.
+    package func having(only kinds: [FaultKind]) -> ScenarioProfile {
+        let name: String = "faults:\(kinds.map(\.rawValue).joined(separator: ",")):\(name)"
+        return variant(name, omitting: FaultKind.all(except: kinds)) { seed in
+            try Scenario.having(only: kinds, seed: seed, from: generate)
+        }
+    }
+
+    /// The name without what `--set`, `--faults`, `--without` and `--byzantine` have added.
     private static func plainName(_ name: String) -> String {
         let unpinned = pinnedParts(name)?.original ?? name
-        let whole = omissionParts(unpinned)?.original ?? unpinned
+        let whole = faultParts(unpinned)?.original ?? unpinned
         return honestName(whole) ?? whole
     }
 
@@ -187,7 +203,10 @@ package struct ScenarioProfile: Sendable {
         if let (settings, original) = pinnedParts(name) {
             return try named(original).pinning(PinnedSetting.list(settings))
         }
-        if let (kinds, original) = omissionParts(name) { return try named(original).omitting(kinds) }
+        if let (option, kinds, original) = faultParts(name) {
+            let profile: ScenarioProfile = try named(original)
+            return option == "faults" && !kinds.isEmpty ? profile.having(only: kinds) : profile.omitting(kinds)
+        }
         if let honest = honestName(name) { return try named(honest).withByzantineNodes }
         for source in sources { if let profile = try source.profile(named: name) { return profile } }
         return try Suggestion.choice(name, "profile", among: all) { $0.name }
@@ -196,8 +215,8 @@ package struct ScenarioProfile: Sendable {
     /// The command-line options that select the profile with this name.
     static func option(_ name: String) -> String {
         if let (settings, original) = pinnedParts(name) { return option(original) + " --set \(settings)" }
-        if let (kinds, original) = omissionParts(name) {
-            return option(original) + " --without \(kinds.map(\.rawValue).joined(separator: ","))"
+        if let (word, kinds, original) = faultParts(name) {
+            return option(original) + " --\(word) \(kinds.map(\.rawValue).joined(separator: ","))"
         }
         if let honest = honestName(name) { return option(honest) + " --byzantine" }
         return sources.lazy.compactMap { $0.options(ofProfile: name) }.first ?? "--profile \(name)"

@@ -18,6 +18,7 @@ struct ExternalDeclaration: Equatable, Sendable {
     var needsOrderedLinks: Bool = false
     /// Whether each kind of operation succeeds again after any faults.
     var recovers: Bool = true
+    var clientContract: ClientContract = ClientContract()
 
     /// Whether it has anything for `program-convergence` to check.
     var hasFinalState: Bool { converging != nil || !eventualProperties.isEmpty }
@@ -73,10 +74,25 @@ extension ExternalDeclaration {
             case "links":
                 guard value.string == "ordered" else { throw Self.error("\"links\" as \(value); it takes \"ordered\"") }
                 needsOrderedLinks = true
+            case "longest-value":
+                guard let size = value.int, size >= 0 else {
+                    throw Self.error("\"longest-value\" as \(value); it takes a number of bytes")
+                }
+                clientContract.longestValue = size
+            case "empty-values":
+                guard let flag = value.bool else {
+                    throw Self.error("\"empty-values\" as \(value); it takes a Boolean")
+                }
+                clientContract.allowsEmptyValues = flag
+            case "retries":
+                guard value.string == "id" || value.string == "sessions" else {
+                    throw Self.error("\"retries\" as \(value); it takes \"id\" or \"sessions\"")
+                }
+                clientContract.retries = value.string == "id" ? .byRequestID : .inSessions
             case _:
                 throw Self.error(
                     "\"\(name)\"; the members are \"workloads\", \"converges\", \"invariants\", \"eventually\", "
-                        + "\"settles\", \"recovers\" and \"links\"")
+                        + "\"settles\", \"recovers\", \"links\", \"longest-value\", \"empty-values\" and \"retries\"")
             }
         }
     }

@@ -25,8 +25,8 @@ package struct ExternalKind: ProfileSource {
         let trial = try ExternalTrial(command, workload: workload, consistency: consistency)
         let head = ["program", workload, consistency].compactMap { $0 }.joined(separator: ":")
         return ScenarioProfile(
-            name: "\(head) \(command)", policy: policy(ofCommand: command), warnings: { trial.warnings },
-            generate: { try trial.scenario(seed: $0) })
+            name: "\(head) \(command)", policy: policy(ofCommand: command), omittedFaults: trial.omittedFaults,
+            warnings: { trial.warnings }, generate: { try trial.scenario(seed: $0) })
     }
 
     package func profile(named name: String) throws -> ScenarioProfile? {

@@ -20,6 +20,7 @@ enum ExternalSubject: Subject {
         open.modelError = { ExternalWorkload.modelError($0) }
         open.checksReplies = { $0.expectations.contains { $0.claim == .always(ExternalChecker.workload.key) } }
         open.replyProperty = ExternalChecker.workload
+        open.clientContract = { clientContract(of: $0) }
         open.makeRunNumber = { ExternalFolder.makeNumber() }
         return open
     }()
@@ -31,6 +32,15 @@ enum ExternalSubject: Subject {
         }
         guard !workloads.isEmpty else { return [Scenario.CustomShare(ExternalWorkload.undeclared, .one)] }
         return workloads.map { Scenario.CustomShare($0.name, Ratio(millionths: 1_000_000 / Int64(workloads.count))) }
+    }
+
+    /// Only a stepped program's `workload kv` has values of any length.
+    static func clientContract(of scenario: Scenario) -> ClientContract? {
+        let command: String = "\(scenario.cluster.custom?.operand ?? "")"
+        guard scenario.workloads.allSatisfy({ $0.kind == .kv }), let declaration = try? ExternalDeclaration.of(command),
+            !MaelstromProcess.isKnown(command)
+        else { return nil }
+        return declaration.clientContract
     }
 
     static func makeMachine(_ plan: NodePlan<NoSettings>) -> ExternalNode { ExternalNode(plan) }

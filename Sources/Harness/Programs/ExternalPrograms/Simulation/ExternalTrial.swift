@@ -52,8 +52,14 @@ package struct ExternalTrial: Sendable {
         scenario.measures = []
         if workload != nil { scenario.checkRecovery(isPromised: declaration.recovers) }
         if needsQuietEnd(workload) { scenario.disturbLastOperations(before: faultEnd, seed: seed) }
+        if let contract = ExternalSubject.clientContract(of: scenario) {
+            scenario.randomizeClients(within: contract, seed: seed)
+        }
         return scenario
     }
+
+    /// The kinds of fault that the program declares not to tolerate.
+    var omittedFaults: [FaultKind] { declaration.needsOrderedLinks ? [.duplication, .reordering] : [] }
 
     /// What the generated scenarios leave unchecked.
     package var warnings: [String] {
@@ -80,7 +86,7 @@ package struct ExternalTrial: Sendable {
             scenario.expectations.removeAll { $0.claim == .always(LinearizabilityProperties.linearizable.key) }
             scenario.workloads = scenario.workloads.compactMap { stated in workload.map { Self.clients(stated, $0) } }
         }
-        if declaration.needsOrderedLinks { scenario.keepLinksOrdered() }
+        scenario = scenario.without(omittedFaults)
         if !declaration.invariants.isEmpty { expect(ExternalChecker.invariants) }
         if declaration.hasFinalState { expect(ExternalChecker.convergence) }
         if workload?.isChecked == true { expect(ExternalChecker.workload) }
@@ -128,16 +134,5 @@ extension Scenario {
             [MixShare(.put, .percent(30)), MixShare(.get, .percent(70 - 15 * Int64(operations.count)))]
             + operations.map { MixShare($0, .percent(15)) }
         for index in workloads.indices { workloads[index].mix = mix }
-    }
-
-    /// Removes all duplication and reordering of messages.
-    fileprivate mutating func keepLinksOrdered() {
-        (network.conditions.duplicate, network.conditions.reorder) = (nil, nil)
-        timeline = timeline.compactMap { statement in
-            guard case .event(var event) = statement, case .degrade(var rule) = event.action else { return statement }
-            (rule.conditions.duplicate, rule.conditions.reorder) = (nil, nil)
-            event.action = .degrade(rule)
-            return rule.conditions.isEmpty ? nil : .event(event)
-        }
     }
 }

@@ -61,8 +61,7 @@ struct FuzzOptions: Sendable {
                 command, workload: arguments.value("--workload"), consistency: arguments.value("--consistency"))
         }
         if arguments.has("--byzantine") { profile = profile.withByzantineNodes }
-        let omitted: [FaultKind] = try Self.omittedKinds(arguments)
-        if !omitted.isEmpty { profile = profile.omitting(omitted) }
+        profile = try Self.selectingFaults(of: profile, arguments)
         if arguments.operands.isEmpty, let text = arguments.value("--set") {
             profile = try profile.pinning(PinnedSetting.list(text))
         }
@@ -109,23 +108,31 @@ struct FuzzOptions: Sendable {
         return FaultKind.allCases.filter(kinds.contains)
     }
 
-    /// The kinds of fault that `--without` names or `--faults` does not.
-    private static func omittedKinds(_ arguments: Arguments) throws -> [FaultKind] {
-        let chosen: [FaultKind] = try faultKinds("--faults", arguments).flatMap(\.members)
-        let named: [FaultKind] = try faultKinds("--without", arguments)
-        if arguments.operands.isEmpty, let kind = chosen.first(where: { $0.needsProcesses || $0.isDamage }) {
-            throw UsageError(
-                "--faults \(kind.rawValue) needs a scenario file", hint: "write \"mesh fuzz FILE --faults ...\"")
+    /// Applies `--faults` and `--without` to a profile.
+    private static func selectingFaults(of profile: ScenarioProfile, _ arguments: Arguments) throws -> ScenarioProfile {
+        let named: [FaultKind] = try faultKinds("--faults", arguments)
+        let omitted: [FaultKind] = try faultKinds("--without", arguments)
+        let banned: [FaultKind] = omitted.flatMap(\.members)
+        let chosen: [FaultKind] = named.flatMap { kind in
+            kind.members.contains(where: banned.contains) ? kind.members.filter { !banned.contains($0) } : [kind]
         }
-        let kinds: [FaultKind] = FaultKind.allCases.filter {
-            named.contains($0) || (!chosen.isEmpty && !chosen.contains($0) && $0 != .crashes && !$0.needsProcesses)
+        if arguments.operands.isEmpty {
+            if let kind = named.first(where: { $0.needsProcesses || $0.isDamage }) {
+                throw UsageError(
+                    "--faults \(kind.rawValue) needs a scenario file", hint: "write \"mesh fuzz FILE --faults ...\"")
+            }
+            if chosen.isEmpty, !named.isEmpty {
+                throw UsageError("--without leaves none of the kinds of --faults", hint: "omit one of them")
+            }
         }
-        if kinds.flatMap(\.members).contains(.powerFailures),
+        let selected: ScenarioProfile =
+            !chosen.isEmpty ? profile.having(only: chosen) : omitted.isEmpty ? profile : profile.omitting(omitted)
+        if selected.omittedFaults.flatMap(\.members).contains(.powerFailures),
             arguments.value("--explore") == ExplorationKind.boundaries.name
         {
             throw UsageError("--explore boundaries adds crashes", hint: "omit it, or allow crashes")
         }
-        return kinds
+        return selected
     }
 
     /// The command of `--program`, unless there are files, which name their own.
