@@ -21,16 +21,15 @@ extension ScenarioGenerator {
         generateClients(of: custom, asksLeader)
         generateSwarm(share: strategy == .uniform ? 100 : 35, hasDisk: chooser.chance(50, "disk faults"))
         if strategy == .leaders {
-            timeline.append(
-                "every \(faultInterval("leaders")) \(window)  crash \(target) for \(faultDuration("leaders"))")
-            timeline.append(
-                "every \(faultInterval("alone")) \(window)  isolate \(target) for \(faultDuration("alone"))")
+            generate(faults: [
+                FaultRule(.recurring("leaders"), "crash \(target)"),
+                FaultRule(.recurring("alone"), "isolate \(target)"),
+            ])
         }
-        for fault in custom.faults where chooser.chance(50, "fault \(fault)") {
-            let lasting = faultDuration("fault \(fault)")
-            timeline.append(
-                "every \(faultInterval("fault \(fault)")) \(window)  fault \(quoted(fault)) on random 1 for \(lasting)")
-        }
+        generate(
+            faults: custom.faults.map {
+                FaultRule("fault \($0)", 50, .recurring("fault \($0)"), "fault \(quoted($0)) on random 1")
+            })
         timeline.append("at \(faultEnd)ms  heal everything")
     }
 

@@ -87,7 +87,7 @@ extension ScenarioGenerator {
         budget.append("faults survivable")
         let kinds = ["disk-faults", "disk-faults", "bit-rot", "torn-writes", "full-disks"]
         let kind = chooser.one(of: kinds, "damage kind")
-        timeline.append("chaos \(kind) every \(faultInterval("damage")) lasting \(faultDuration("damage")) \(window)")
+        generate(faults: [FaultRule(.chaos("damage"), kind)])
         return true
     }
 }

@@ -46,14 +46,12 @@ extension ScenarioGenerator {
             expect.append("always linearizable")
         }
         generateSwarm(share: 20, hasDisk: true)
-        if chooser.chance(40, "is split") {
-            let fault = chooser.one(of: ["partition halves", "isolate random 1", "isolate n1"], "split how")
-            timeline.append("at \(faultStart)ms  \(fault) for \(faultEnd - faultStart)ms")
-        }
-        if chooser.chance(50, "has reloads") {
-            timeline.append("every ~2s \(window)  crash random 1 for \(faultDuration("reloads"))")
-        }
-        timeline.append("at \(faultEnd)ms  heal everything")
-        if chooser.chance(30, "loses the hub") { timeline.append("at \(faultEnd + 20_000)ms  crash n1") }
+        let split = chooser.one(of: ["partition halves", "isolate random 1", "isolate n1"], "split how")
+        generate(faults: [
+            FaultRule("is split", 40, .throughout, split),
+            FaultRule("has reloads", 50, .every("~2s", for: faultDuration("reloads")), "crash random 1"),
+            FaultRule(.at(faultEnd), "heal everything"),
+            FaultRule("loses the hub", 30, .at(faultEnd + 20_000), "crash n1"),
+        ])
     }
 }

@@ -38,7 +38,7 @@ extension ScenarioGenerator {
         generateNetwork(roundTrip: 15, timeout: 100)
         generateDisk(slowest: 10)
         generateSwarm(share: chooser.one(of: [10, 25, 50], "swarm"), hasDisk: chooser.chance(50, "disk faults"))
-        generateBFTFaults()
+        generate(faults: bftFaults)
         generateBFTWorkloads(honestCount: nodes - twins, changesVoters: changesVoters)
         timeline.append("at \(faultEnd)ms  heal everything")
         for node in nodes - byzantineCount + 1..<nodes + 1 { generateByzantineFaults(of: "n\(node)") }
@@ -114,36 +114,30 @@ extension ScenarioGenerator {
         expect += ["always bft-safety", "always linearizable", "always bft-progress", "always bft-silence"]
     }
 
-    private mutating func generateBFTFaults() {
-        if chooser.chance(40, "long absence") {
-            let start = chooser.number(faultStart, faultEnd / 2, "absent from")
-            let absence = chooser.one(of: ["isolate random 1", "crash random 1", "partition halves"], "absence")
-            timeline.append("at \(start)ms  \(absence) for \((faultEnd - start) / 2)ms")
-        }
-        // A node that is back at once is still in the view in which it has voted.
-        if chooser.chance(35, "quick restarts") {
-            timeline.append("every ~150ms \(window)  crash random 1 losing unsynced for 1ms")
-        }
-        if chooser.chance(20, "power cut") {
-            timeline.append("at \(faultEnd - 20)ms  crash all losing unsynced for 10ms")
-        }
-        for fault in ["slow cryptography", "cryptography fails"] where chooser.chance(20, fault) {
-            timeline.append(
-                "every \(faultInterval(fault)) \(window)  fault \"\(fault)\" on random 1 for \(faultDuration(fault))")
-        }
+    private var bftFaults: [FaultRule] {
+        let absence = chooser.one(of: ["isolate random 1", "crash random 1", "partition halves"], "absence")
+        return [
+            FaultRule("long absence", 40, .absence(percent: 50), absence),
+            // A node that is back at once is still in the view in which it has voted.
+            FaultRule("quick restarts", 35, .every("~150ms", for: "1ms"), "crash random 1 losing unsynced"),
+            FaultRule("power cut", 20, .at(faultEnd - 20, for: "10ms"), "crash all losing unsynced"),
+        ]
+            + ["slow cryptography", "cryptography fails"].map {
+                FaultRule($0, 20, .recurring($0), "fault \"\($0)\" on random 1")
+            }
     }
 
     private mutating func generateByzantineFaults(of node: String) {
         for fault in ["withholds", "replays", "mutates", "floods"]
         where chooser.chance(fault == "mutates" ? 60 : 25, "\(node) \(fault)") {
-            timeline.append("at \(faultStart)ms  fault \"\(fault)\" on \(node) for \(faultEnd - faultStart)ms")
+            let action = "fault \"\(fault)\" on \(node)"
             // Progress must not depend on a Byzantine node's returning to the protocol.
-            if chooser.chance(50, "\(node) \(fault) for ever") {
-                timeline.append("at \(faultEnd + 1)ms  fault \"\(fault)\" on \(node)")
-            }
+            generate(faults: [
+                FaultRule(.throughout, action), FaultRule("\(node) \(fault) for ever", 50, .at(faultEnd + 1), action),
+            ])
         }
-        guard chooser.chance(15, "\(node) is wiped") else { return }
-        timeline.append("at \(chooser.number(faultStart, faultEnd - 500, "wiped at"))ms  crash \(node) wiped for 50ms")
+        let time = chooser.number(faultStart, faultEnd - 500, "wiped at")
+        generate(faults: [FaultRule("\(node) is wiped", 15, .at(time, for: "50ms"), "crash \(node) wiped")])
     }
 
     private mutating func generateBFTWorkloads(honestCount: Int64, changesVoters: Bool) {

@@ -50,20 +50,15 @@ extension ScenarioGenerator {
                 + "\(chooser.one(of: mixes, "mix"))"
                 + "\(chooser.chance(60, "has values with hashes") ? "  values 24B" : "")\n")
         generateSwarm(share: strategy == .uniform ? 100 : 25, hasDisk: chooser.chance(50, "disk faults"))
-        if chooser.chance(50, "long absence") {
-            let start = chooser.number(faultStart, faultEnd / 2, "absent from")
-            timeline.append("at \(start)ms  isolate random 1 for \(faultEnd - start)ms")
-        }
-        for fault in ["forks", "withholds", "forges", "replays"] where chooser.chance(40, fault) {
-            let byzantineNodes = chooser.number(1, nodes - 1, fault + " liars")
-            timeline.append(
-                "every \(faultInterval(fault)) \(window)  byzantine random \(byzantineNodes) "
-                    + "\(fault) for \(faultDuration(fault))"
-            )
-        }
+        generate(faults: [FaultRule("long absence", 50, .absence(percent: 100), "isolate random 1")])
+        generate(
+            faults: ["forks", "withholds", "forges", "replays"].map {
+                FaultRule(
+                    $0, 40, .recurring($0), "byzantine random \(chooser.number(1, nodes - 1, $0 + " liars")) \($0)")
+            })
         if nodes > 2, chooser.chance(20, "has impostors") {
             if !hasRealSettings { cluster.append("journal full-keys on") }
-            timeline.append("at \(faultStart)ms  byzantine random 1 impersonates for \(faultEnd - faultStart)ms")
+            generate(faults: [FaultRule(.throughout, "byzantine random 1 impersonates")])
         }
         finishChannel()
     }
@@ -89,9 +84,9 @@ extension ScenarioGenerator {
         } else {
             timeline.append("at \(faultStart)ms  partition halves")
         }
-        if chooser.chance(30, "restarts") {
-            timeline.append("every ~5s \(window)  crash random 1 losing unsynced for \(faultDuration("restarts"))")
-        }
+        generate(faults: [
+            FaultRule("restarts", 30, .every("~5s", for: faultDuration("restarts")), "crash random 1 losing unsynced")
+        ])
         finishChannel()
     }
 
@@ -110,11 +105,10 @@ extension ScenarioGenerator {
         workloads.append(
             "workload journal\n  clients \(nodes)  rate 10/s  until \(faultEnd)ms  keys 50  values 24B"
                 + "  mix add 20% log 10% write 10% note 50% place 10%\n")
-        timeline.append("at \(faultStart)ms  isolate random 1 for \(away)ms")
-        timeline.append(
-            "at \(faultStart)ms  byzantine random \(chooser.number(2, nodes, "liars")) "
-                + "forges for \(faultEnd - faultStart)ms"
-        )
+        generate(faults: [
+            FaultRule(.at(faultStart, for: "\(away)ms"), "isolate random 1"),
+            FaultRule(.throughout, "byzantine random \(chooser.number(2, nodes, "liars")) forges"),
+        ])
         finishChannel()
     }
 
@@ -159,23 +153,21 @@ extension ScenarioGenerator {
                 + "  mix write 20% note 20% clear 5% place 10% drop 10% type 10% erase 5% log 5% add 5% burst 10%\n")
         generateSwarm(share: 25, hasDisk: false)
         if hasCheckpoints { generateCheckpointFaults() }
-        if chooser.chance(60, "long absence") {
-            let start = chooser.number(faultStart, faultEnd / 2, "absent from")
-            let fault = chooser.one(of: ["isolate random 1", "partition halves"], "absent how")
-            timeline.append("at \(start)ms  \(fault) for \(faultEnd - start)ms")
-        }
-        timeline.append("at \(faultEnd)ms  heal everything")
+        let absence = chooser.one(of: ["isolate random 1", "partition halves"], "absent how")
+        generate(faults: [
+            FaultRule("long absence", 60, .absence(percent: 100), absence), FaultRule(.at(faultEnd), "heal everything"),
+        ])
         expect += ["always journal-safety", "always journal-convergence", "always journal-erasure"]
     }
 
     /// Generates faults of the members other than the checkpoint author, which all of them trust.
     private mutating func generateCheckpointFaults() {
-        for fault in ["withholds", "forges", "replays"] where chooser.chance(25, fault) {
-            timeline.append("at \(faultStart)ms  byzantine n\(nodes) \(fault) for \(faultEnd - faultStart)ms")
-        }
-        if chooser.chance(40, "loses a disk") {
-            timeline.append("at \(chooser.number(2_000, faultEnd - 2_000, "wiped at"))ms  crash n2 wiped for 500ms")
-        }
+        let wipeTime = chooser.number(2_000, faultEnd - 2_000, "wiped at")
+        generate(
+            faults: ["withholds", "forges", "replays"].map {
+                FaultRule($0, 25, .throughout, "byzantine n\(nodes) \($0)")
+            })
+        generate(faults: [FaultRule("loses a disk", 40, .at(wipeTime, for: "500ms"), "crash n2 wiped")])
         guard nodes > 2, chooser.chance(50, "loses disks repeatedly") else { return }
         // A member that is cut off forks its history, and is excluded from the checkpoints that the others make.
         timeline.append("chaos partitions every ~2s lasting ~2s from \(faultStart)ms until \(faultEnd)ms")
@@ -188,10 +180,11 @@ extension ScenarioGenerator {
         timeline.append("at \(faultEnd)ms  heal everything")
         if nodes > 2, chooser.chance(25, "has endless lies") {
             let byzantineNodes = "n\(chooser.number(3, nodes, "first endless liar"))..n\(nodes)"
-            timeline.append("at \(faultEnd)ms  byzantine \(byzantineNodes) forges")
-            for fault in ["withholds", "replays"] where chooser.chance(40, "endless " + fault) {
-                timeline.append("at \(faultEnd)ms  byzantine \(byzantineNodes) \(fault)")
-            }
+            generate(faults: [
+                FaultRule(.at(faultEnd), "byzantine \(byzantineNodes) forges"),
+                FaultRule("endless withholds", 40, .at(faultEnd), "byzantine \(byzantineNodes) withholds"),
+                FaultRule("endless replays", 40, .at(faultEnd), "byzantine \(byzantineNodes) replays"),
+            ])
         } else {
             generatePermanentFaults([("crash", " losing unsynced")])
         }

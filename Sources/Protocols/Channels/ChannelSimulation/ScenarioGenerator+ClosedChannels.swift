@@ -30,32 +30,29 @@ extension ScenarioGenerator {
             "workload journal\n  on n1  rate \(chooser.one(of: ["1", "3"], "changes"))/s  keys \(nodes - 1)"
                 + "  from \(faultStart)ms until \(faultEnd + 1_000)ms  mix admit 45% demote 35% expel 20%\n")
         generateSwarm(share: 25, hasDisk: false)
-        if chooser.chance(70, "is split") {
-            let fault = chooser.one(of: ["isolate n1", "partition halves", "isolate random 1"], "split how")
-            timeline.append("every ~3s \(window)  \(fault) for \(chooser.one(of: ["1s", "2500ms"], "split for"))")
-        }
-        generateClosedChannelFaults(hasCheckpoints: chooser.chance(25, "has checkpoints"))
+        let hasCheckpoints = chooser.chance(25, "has checkpoints")
+        if hasCheckpoints { cluster.append("journal checkpoints on  compaction-delay 1s") }
+        generate(faults: closedChannelFaults(hasCheckpoints: hasCheckpoints))
         timeline.append("at \(faultEnd)ms  heal everything")
         expect += ["always journal-safety", "always journal-convergence"]
     }
 
-    private mutating func generateClosedChannelFaults(hasCheckpoints: Bool) {
-        if hasCheckpoints { cluster.append("journal checkpoints on  compaction-delay 1s") }
-        let length = "for \(faultEnd - faultStart)ms"
+    private func closedChannelFaults(hasCheckpoints: Bool) -> [FaultRule] {
+        let split = chooser.one(of: ["isolate n1", "partition halves", "isolate random 1"], "split how")
         // A checkpoint relies on its author, and on the times of equivocating batches.
-        let faults =
-            ["impersonates", "forges", "withholds", "replays"] + (hasCheckpoints ? [] : ["intrudes", "forks"])
-        for fault in faults where chooser.chance(fault == "intrudes" ? 60 : 20, fault) {
-            timeline.append(
-                "at \(faultStart)ms  byzantine n2..n\(chooser.number(3, nodes, fault + " to")) \(fault) \(length)")
+        let lies = ["impersonates", "forges", "withholds", "replays"] + (hasCheckpoints ? [] : ["intrudes", "forks"])
+        let wiped = chooser.number(hasCheckpoints ? 2 : 1, 2, "wiped")
+        let wipeTime = chooser.number(2_000, faultEnd - 1_500, "wiped at")
+        var table = [
+            FaultRule("is split", 70, .every("~3s", for: chooser.one(of: ["1s", "2500ms"], "split for")), split)
+        ]
+        for lie in lies {
+            let liars = "n2..n\(chooser.number(3, nodes, lie + " to"))"
+            table.append(FaultRule(lie, lie == "intrudes" ? 60 : 20, .throughout, "byzantine \(liars) \(lie)"))
         }
-        if !hasCheckpoints, chooser.chance(40, "creator forks") {
-            timeline.append("at \(faultStart)ms  byzantine n1 forks \(length)")
-        }
-        if chooser.chance(30, "loses a disk") {
-            let node = chooser.number(hasCheckpoints ? 2 : 1, 2, "wiped")
-            timeline.append(
-                "at \(chooser.number(2_000, faultEnd - 1_500, "wiped at"))ms  crash n\(node) wiped for 500ms")
-        }
+        return table + [
+            FaultRule("creator forks", hasCheckpoints ? 0 : 40, .throughout, "byzantine n1 forks"),
+            FaultRule("loses a disk", 30, .at(wipeTime, for: "500ms"), "crash n\(wiped) wiped"),
+        ]
     }
 }

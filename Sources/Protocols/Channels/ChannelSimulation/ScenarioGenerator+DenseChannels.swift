@@ -32,7 +32,7 @@ extension ScenarioGenerator {
             workloads.append("workload journal\n  rate 2/s  on n1  until \(faultEnd)ms  mix appear 100%\n")
         }
         if chooser.chance(40, "forks") {
-            timeline.append("at \(faultStart)ms  byzantine n\(nodes) forks for \(faultEnd - faultStart)ms")
+            generate(faults: [FaultRule(.throughout, "byzantine n\(nodes) forks")])
         } else {
             generatePermanentFaults([("crash", " losing unsynced")])
         }
@@ -41,7 +41,8 @@ extension ScenarioGenerator {
     private mutating func generateRepeatedPartitions() {
         let period = chooser.number(1_500, 4_000, "partition period")
         let fault = chooser.one(of: ["partition halves", "partition halves", "isolate random 1"], "partition")
-        timeline.append("every \(period)ms \(window)  \(fault) for \(period * chooser.number(7, 10, "apart") / 10)ms")
+        let length = period * chooser.number(7, 10, "apart") / 10
+        generate(faults: [FaultRule(.every("\(period)ms", for: "\(length)ms"), fault)])
     }
 
     /// Generates checkpoints, and members that lose their disks and so fork their histories.

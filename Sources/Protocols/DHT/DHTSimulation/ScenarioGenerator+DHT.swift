@@ -101,31 +101,21 @@ extension ScenarioGenerator {
 
     /// Returns whether nodes become Byzantine.
     private mutating func generateDHTFaults() -> Bool {
-        if chooser.chance(40, "long absence") {
-            let start = chooser.number(faultStart, faultEnd / 2, "absent from")
-            let absence = chooser.one(of: ["isolate random 1", "crash random 1", "partition halves"], "absence")
-            timeline.append("at \(start)ms  \(absence) for \(faultEnd - start)ms")
-        }
-        var isByzantine = false
-        for fault in ["withholds", "forges", "slow cryptography"]
-        where chooser.chance(fault == "withholds" ? 12 : 20, fault) {
-            // Only nodes that were never Byzantine are checked, and some properties compare two of them.
-            let isHarmless = fault == "slow cryptography"
-            guard isHarmless || nodes > 2 else { continue }
-            let target = isHarmless ? "random 1" : nodes == 3 ? "n3" : "random 1 of n3..n\(nodes)"
-            timeline.append(
-                "every \(faultInterval(fault)) \(window)  fault \"\(fault)\" on \(target) for \(faultDuration(fault))")
-            isByzantine = isByzantine || !isHarmless
-        }
-        if chooser.chance(35, "leaves") {
-            let leaving = "fault \"leaves\" on random \(chooser.number(1, 2, "leaving"))"
-            timeline.append("every \(faultInterval("leaves")) \(window)  \(leaving) for \(faultDuration("leaves"))")
-        }
-        if chooser.chance(10, "wipes") {
-            timeline.append(
-                "at \(chooser.number(faultStart, faultEnd - 500, "wiped at"))ms  crash random 1 wiped for 200ms")
-        }
-        return isByzantine
+        let absence = chooser.one(of: ["isolate random 1", "crash random 1", "partition halves"], "absence")
+        // Only nodes that were never Byzantine are checked, and some properties compare two of them.
+        let lies = ["withholds", "forges"].filter { nodes > 2 && chooser.chance($0 == "withholds" ? 12 : 20, $0) }
+        let liar = nodes == 3 ? "n3" : "random 1 of n3..n\(nodes)"
+        let wipeTime = chooser.number(faultStart, faultEnd - 500, "wiped at")
+        generate(faults: [FaultRule("long absence", 40, .absence(percent: 100), absence)])
+        generate(faults: lies.map { FaultRule(.recurring($0), "fault \"\($0)\" on \(liar)") })
+        generate(faults: [
+            FaultRule(
+                "slow cryptography", 20, .recurring("slow cryptography"), "fault \"slow cryptography\" on random 1"),
+            FaultRule(
+                "leaves", 35, .recurring("leaves"), "fault \"leaves\" on random \(chooser.number(1, 2, "leaving"))"),
+            FaultRule("wipes", 10, .at(wipeTime, for: "200ms"), "crash random 1 wiped"),
+        ])
+        return !lies.isEmpty
     }
 
     /// Makes the last node join and leave, which each of the others notices at its own time.
@@ -133,8 +123,9 @@ extension ScenarioGenerator {
         let (count, period) = (
             chooser.number(1, nodes, "noticing"), chooser.one(of: [100, 400, 2_000] as [Int64], "tenure")
         )
-        timeline.append(
-            "every ~\(period)ms \(window)  fault \"misses a member\" on random \(count) for \(period / 2)ms")
+        generate(faults: [
+            FaultRule(.every("~\(period)ms", for: "\(period / 2)ms"), "fault \"misses a member\" on random \(count)")
+        ])
     }
 
     /// Returns whether clients watch keys.

@@ -39,21 +39,20 @@ extension ScenarioGenerator {
         workloads.append("workload overlay\n  clients \(nodes)  rate 10/s  until \(lastOperation)ms  mix \(mix)\n")
         if chooser.chance(15, "has slow node") { network.append("link n1 <-> any latency 60ms") }
         generateSwarm(share: 20, hasDisk: false)
-        if chooser.chance(40, "is split") {
-            let fault = chooser.one(of: ["partition halves", "isolate random 1", "isolate minority"], "split how")
-            timeline.append("at \(faultStart)ms  \(fault) for \(faultEnd - faultStart)ms")
-        }
-        if chooser.chance(40, "has churn") {
-            timeline.append("every ~2s \(window)  crash random \(max(nodes / 5, 1)) for \(faultDuration("churn"))")
-        }
-        for fault in ["tampers", "sealing fails"] where isProtected {
-            let count = chooser.number(1, nodes, fault)
-            timeline.append("at \(faultStart)ms  fault \"\(fault)\" on random \(count) for \(faultEnd - faultStart)ms")
-        }
-        timeline.append("at \(faultEnd)ms  heal everything")
-        if chooser.chance(50, "loses nodes") {
-            timeline.append("at \(faultEnd)ms  crash random \(chooser.number(1, (nodes - 1) / 2, "lost nodes"))")
-        }
+        let split = chooser.one(of: ["partition halves", "isolate random 1", "isolate minority"], "split how")
+        let (attacks, lost) = (
+            isProtected ? ["tampers", "sealing fails"] : [], chooser.number(1, (nodes - 1) / 2, "lost nodes")
+        )
+        generate(faults: [
+            FaultRule("is split", 40, .throughout, split),
+            FaultRule("has churn", 40, .every("~2s", for: faultDuration("churn")), "crash random \(max(nodes / 5, 1))"),
+        ])
+        generate(
+            faults: attacks.map { FaultRule(.throughout, "fault \"\($0)\" on random \(chooser.number(1, nodes, $0))") })
+        generate(faults: [
+            FaultRule(.at(faultEnd), "heal everything"),
+            FaultRule("loses nodes", 50, .at(faultEnd), "crash random \(lost)"),
+        ])
         expect += ["safety", "connected", "minimum", "delivery"].map { "always overlay-" + $0 }
     }
 }

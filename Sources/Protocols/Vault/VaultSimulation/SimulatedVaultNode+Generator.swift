@@ -35,13 +35,13 @@ extension ScenarioGenerator {
         generateSwarm(share: 25, hasDisk: false)
         // Versions order the writes of a node that has lost its disk only if its clock does not go back.
         if losesReplica { timeline.removeAll { $0.split(separator: " ").contains("clock") } }
-        if chooser.chance(60, "isolation") {
-            timeline.append("every ~700ms \(window)  isolate random 1 for \(faultDuration("isolation"))")
-        }
-        for fault in ["cryptography fails", "forges"] where chooser.chance(40, "fault \(fault)") {
-            timeline.append("every ~800ms \(window)  fault \"\(fault)\" on random 1 for ~500ms")
-        }
-        timeline.append("at \(faultEnd)ms  heal everything")
+        let often: FaultRule.Schedule = .every("~800ms", for: "~500ms")
+        generate(faults: [
+            FaultRule("isolation", 60, .every("~700ms", for: faultDuration("isolation")), "isolate random 1"),
+            FaultRule("fault cryptography fails", 40, often, "fault \"cryptography fails\" on random 1"),
+            FaultRule("fault forges", 40, often, "fault \"forges\" on random 1"),
+            FaultRule(.at(faultEnd), "heal everything"),
+        ])
         expect += ["always vault-safety", "always vault-durability"]
     }
 

@@ -101,9 +101,8 @@ extension ScenarioGenerator {
         if chooser.chance(40, "faults before the load") {
             faultEnd += chooser.number(4, 10, "storm") * 1_000
             let faults = ["crash random 1", "pause random 1", "isolate minority", "loss 30% on any -> any"]
-            let fault = chooser.one(of: faults, "repeated fault")
-            timeline.append(
-                "every \(length(1_000, 3_000, "repeat")) \(window)  \(fault) for \(length(200, 900, "for"))")
+            let schedule: FaultRule.Schedule = .every(length(1_000, 3_000, "repeat"), for: length(200, 900, "for"))
+            generate(faults: [FaultRule(schedule, chooser.one(of: faults, "repeated fault"))])
             timeline.append("at \(faultEnd)ms  heal everything")
         }
         // The overlay may take several rounds of shuffling to fill its views, and each change restarts the measurement.

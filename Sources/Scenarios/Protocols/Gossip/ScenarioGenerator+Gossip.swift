@@ -80,12 +80,13 @@ extension ScenarioGenerator {
             }
         }
         if chooser.chance(30, "endings") {
-            timeline.append("every \(faultInterval("stays")) \(window)  set \"lease\" = \"free\" on random 1")
             let end = chooser.number(200, 5_000, "ends after")
             // An expiry counts as a write, and a value that arrives late expires late.
             recoveryTime += recoveryTime / 2 + end
-            timeline.append(
-                "every \(faultInterval("ends")) \(window)  set \"lease\" = \"held\" expires \(end)ms on random 1")
+            generate(faults: [
+                FaultRule(.repeated("stays"), "set \"lease\" = \"free\" on random 1"),
+                FaultRule(.repeated("ends"), "set \"lease\" = \"held\" expires \(end)ms on random 1"),
+            ])
         }
     }
 

@@ -28,9 +28,7 @@ extension ScenarioGenerator {
             expect += ["always swim-copies", "always swim-patience"]
         }
         if isSwim && chooser.chance(30, "metadata") {
-            for region in ["eu", "asia"] {
-                timeline.append("every \(faultInterval(region)) \(window)  describe random 1 region \"\(region)\"")
-            }
+            generate(faults: ["eu", "asia"].map { FaultRule(.repeated($0), "describe random 1 region \"\($0)\"") })
             expect.append("always swim-metadata")
         }
         timeline.append("at \(faultEnd)ms  heal everything")

@@ -153,10 +153,10 @@ extension ScenarioGenerator {
     private mutating func generateDrift(_ percent: Int64) {
         let parts = percent * 10_000
         let lasting = faultDuration("drift")
-        timeline.append(
-            "every \(faultInterval("slow clock")) \(window)  clock leader drift -\(parts)ppm for \(lasting)")
-        timeline.append(
-            "every \(faultInterval("fast clock")) \(window)  clock random follower drift +\(parts)ppm for \(lasting)")
+        generate(faults: [
+            FaultRule(.every(faultInterval("slow clock"), for: lasting), "clock leader drift -\(parts)ppm"),
+            FaultRule(.every(faultInterval("fast clock"), for: lasting), "clock random follower drift +\(parts)ppm"),
+        ])
     }
 
     /// Generates key-value clients, whose history is checked.
@@ -204,20 +204,17 @@ extension ScenarioGenerator {
             "add random 2 as learner", "add random 1 as promotable", "promote random 1", "demote random 1",
             "remove random 1", "remove leader", "remove random follower", "demote leader",
         ]
-        for change in changes where chooser.chance(40, "change " + change) {
-            let manner = chooser.chance(10, change + " explicit") ? " explicitly" : ""
-            timeline.append("every \(faultInterval(change)) \(window)  \(change)\(manner)")
-        }
+        generate(
+            faults: changes.map {
+                FaultRule(
+                    "change " + $0, 40, .repeated($0), $0 + (chooser.chance(10, $0 + " explicit") ? " explicitly" : ""))
+            })
         timeline.append("every \(faultInterval("leave joint")) until \(faultEnd)ms  leave joint")
-        timeline.append("at \(faultEnd + 1_000)ms  leave joint")
-        if chooser.chance(25, "absent spares") {
-            let spares = "n\(nodes - spareCount + 1)..n\(nodes)"
-            timeline.append(
-                "every \(faultInterval("spares")) \(window)  isolate \(spares) for \(faultDuration("spares"))")
-        }
-        if chooser.chance(40, "change when elected") {
-            let after = length(1, 30, "change after")
-            timeline.append("whenever leader elected after \(after) \(window)  remove random follower")
-        }
+        let onElection: FaultRule.Schedule = .whenever("leader elected", after: length(1, 30, "change after"))
+        generate(faults: [
+            FaultRule(.at(faultEnd + 1_000), "leave joint"),
+            FaultRule("absent spares", 25, .recurring("spares"), "isolate n\(nodes - spareCount + 1)..n\(nodes)"),
+            FaultRule("change when elected", 40, onElection, "remove random follower"),
+        ])
     }
 }
