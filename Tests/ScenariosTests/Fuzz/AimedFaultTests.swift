@@ -130,3 +130,42 @@ struct FaultGeneratorTests {
         #expect(!texts.contains { $0.contains(/(crash|restart) (n1|n3|any|all|leader)/) })
     }
 }
+
+@Suite("Faults of generated scenarios")
+struct ChosenFaultTests {
+    @Test(
+        "Every scenario of a profile has the chosen kind, and no other",
+        arguments: FaultKind.allCases.filter { !$0.needsProcesses && !$0.isDamage })
+    func chosen(kind: FaultKind) throws {
+        for (seed, profile) in zip(UInt64(1)..., FuzzProfile.allCases) {
+            let scenario = try Scenario.having(only: [kind], seed: seed) {
+                try Scenario.fuzzed(seed: $0, profile: profile)
+            }
+            #expect(try Scenario.parse(scenario.text).text == scenario.text)
+            if kind == .restarts {
+                #expect(scenario.description.contains("  restart "))
+            } else {
+                #expect(scenario.without([kind]) != scenario)
+                #expect(scenario.without(FaultKind.all(except: [kind])) == scenario)
+            }
+        }
+    }
+
+    @Test("Branches combine faults of one kind of message in one direction with a crash at a message")
+    func combinations() throws {
+        let search: AimedSearch = .replacingFaults(omitted: [.duplication], effort: 24)
+        var exploration = AimedExploration<MeshSubject>(try raft(""), seed: 1, search: search)
+        while !exploration.advance(events: 100_000) {}
+        let texts = exploration.branches.map(\.scenario.description)
+        #expect(
+            texts.contains {
+                $0.contains(/loss 100% on .* -> .* of raft\./) && $0.contains(/reorder 100% .* -> .* of raft\./)
+                    && $0.contains(/crash any (before|after) (send|receive)/)
+            })
+        #expect(!texts.contains { $0.contains("duplicate") })
+        for branch in exploration.branches {
+            #expect(branch.report.verdict != .broken)
+            #expect(try Scenario.parse(branch.scenario.text).timeline.count == branch.scenario.timeline.count)
+        }
+    }
+}

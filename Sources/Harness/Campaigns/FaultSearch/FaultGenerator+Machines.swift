@@ -19,6 +19,10 @@ extension FaultGenerator {
             if draws.chance(30) { addFaultsOfFirstStart() }
             if nodes.count > 2, allows(.partitions), draws.chance(30) { addRivalry(calm) } else { addFailovers(calm) }
             if draws.chance(60) { addRepeatedFault(among: calm.survey.entries) }
+            let kinds: [Bytes] = calm.patterns(of: .send).filter { $0.isScenarioWord }
+            if nodes.count > 1, !kinds.isEmpty, !messageFaults.isEmpty, draws.chance(30) {
+                addCombinations(among: kinds)
+            }
         }
         addEnding(quietTime: quietTime)
         scenario.faults = nil
@@ -163,7 +167,8 @@ extension Scenario {
     /// A generated scenario without its faults, and with a model that has these kinds and the code's own faults.
     func withModelInPlaceOfFaults(without omitted: [FaultKind]) -> Scenario {
         var base: Scenario = self
-        base.selectFaults([], without: omitted + [.restarts])
+        // Kills include restarts.
+        base.selectFaults([], without: omitted + (omitted.contains(.kills) ? [] : [.restarts]))
         for case .event(let event) in timeline {
             if case .trip = event.action { base.faults?.offers.append(event.action) }
         }
