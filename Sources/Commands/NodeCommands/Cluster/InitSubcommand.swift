@@ -146,7 +146,7 @@ enum InitSubcommand {
 extension NodeFolder {
     /// The files of a node that do not exist yet, and the folder itself if it is missing.
     fileprivate var missingPaths: [String] {
-        [keyPath, settingsPath, trustPath, logPath, restoredChannels.path, "\(path)/new", path].filter { path in
+        [keyPath, settingsPath, trustPath, logPath, restoredChannels.path, markers.newPath, path].filter { path in
             // Only what is certainly absent may be removed later; a dangling link, for example, is not.
             var status = stat()
             return unsafe lstat(path, &status) != 0 && errno == ENOENT
@@ -156,7 +156,7 @@ extension NodeFolder {
     /// Marks the node as one that has never run, so that its empty log is not mistaken for a lost one.
     func markAsNew() throws {
         let text = "This node has never run. Its first start removes this file; never restore it.\n"
-        try Files.replace("\(path)/new", with: Array(text.utf8))
+        try Files.replace(markers.newPath, with: Array(text.utf8))
     }
 }
 

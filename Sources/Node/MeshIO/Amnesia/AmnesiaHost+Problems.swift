@@ -40,7 +40,6 @@ extension AmnesiaHost {
         case .peerLogLost(let peer): problems.report(.peerLogLost, subject: "\(peer)", text)
         case .awaitsLeader, .refusesSecondFounding, .awaitsConfirmation: problems.raise(.firstStartUnconfirmed, text)
         case .firstStartSettled: problems.clear(.firstStartUnconfirmed)
-        case .newCluster(isSuspicious: false): problems.report(.firstStartUnconfirmed, text)
         case .awaitsMembers: problems.report(.awaitingMembers, text)
         case .forgottenPeer, .unmetPeers: problems.raise(.awaitingMembers, text)
         case .awaitsVoters: problems.raise(.awaitingVoters, text)
@@ -77,9 +76,9 @@ extension AmnesiaHost {
             "this node's log is empty and not marked as new, so it does not vote until a leader has repaired it or "
                 + "\(list(peers)) confirmed that the cluster is new; start the other nodes, or see "
                 + "\"mesh recover --help\". If they were replaced, trust a current member with \"mesh keys --trust\""
-        case .newCluster(let isSuspicious):
-            "this node's log is empty, and no other node has one; a new, empty cluster begins"
-                + (isSuspicious ? ". If the cluster has run before, its data is lost; see \"mesh restore\"" : "")
+        case .newCluster:
+            "this node's log is empty, and no other node has one; a new, empty cluster begins. If the cluster has "
+                + "run before, its data is lost; see \"mesh restore\""
         case .awaitsMembers:
             "this node is the only voter, and its folder was copied or has not been used for a while; it waits a few "
                 + "seconds for nodes that may have joined since"

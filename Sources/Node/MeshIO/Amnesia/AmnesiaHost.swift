@@ -1,4 +1,3 @@
-import Glibc
 package import MeshCore
 
 /// Performs the effects of a node's ``AmnesiaGuard``: it saves the history, queues reports and raises problems.
@@ -27,9 +26,9 @@ package final class AmnesiaHost: @unchecked Sendable {
 
     /// Reads the history in a log folder, which this process must have locked, and adds a new start to it.
     ///
-    /// - Parameter marker: A file whose presence means that the node has never run; it is removed.
+    /// - Parameter isFirst: Whether the node has never run.
     /// - Throws: ``MeshError/configuration(_:)`` if the log belongs to another node, or if its peers have refused it.
-    package init(startingIn folder: String, as owner: NodeID, marker: String? = nil) throws(MeshError) {
+    package init(startingIn folder: String, as owner: NodeID, isFirst: Bool = false) throws(MeshError) {
         var history = try IncarnationHistory(in: folder, as: owner)
         if let peer = history.refusedBy {
             throw .configuration(
@@ -37,33 +36,19 @@ package final class AmnesiaHost: @unchecked Sendable {
                     + "join with a new folder. Only if that process and its disk are gone, remove "
                     + "\(IncarnationHistory.path(in: folder)) and start again")
         }
-        do { try Self.addStart(to: &history, in: folder, consuming: marker) } catch { throw .storage(error) }
+        history.addStart(number: .random(in: 1 ... .max), isFirst: isFirst)
+        do { try history.save(in: folder) } catch { throw .storage(error) }
         self.folder = folder
         state = AmnesiaGuard(history)
-    }
-
-    private static func addStart(
-        to history: inout IncarnationHistory, in folder: String, consuming marker: String?
-    ) throws(FileError) {
-        var isFirst = false
-        if let marker { isFirst = try WholeFile.read(marker) != nil }
-        history.addStart(number: .random(in: 1 ... .max), isFirst: isFirst)
-        try history.save(in: folder)
-        guard isFirst, let marker else { return }
-        guard unsafe unlink(marker) == 0 else { throw FileError(errno, at: marker) }
-        try FileDirectory.syncName(of: marker)
     }
 
     /// Begins to guard the log of a node that runs Raft.
     func watch(_ raft: Raft.Settings, _ transport: TCPTransport.Configuration, trusted: [Contact]) {
         var settings = AmnesiaGuard.Settings()
         settings.raft = raft
-        settings.isFounded = transport.isFounded
-        settings.marksNewNodes = transport.firstStartMarker != nil
-        settings.presumesFirstStart = transport.presumesFirstStart
-        settings.waitTime = transport.peerWaitTime ?? AmnesiaGuard.Settings.waitTime(transport.limits)
-        let isWaiting = !transport.presumesFirstStart && transport.peerWaitTime == nil && transport.listen != nil
-        settings.redialTime = isWaiting ? transport.limits.lastRetry : nil
+        settings.isFounded = StartMarkers(besideLog: folder)?.isFounded == true
+        settings.waitTime = AmnesiaGuard.Settings.waitTime(transport.limits)
+        settings.redialTime = transport.listen == nil ? nil : transport.limits.lastRetry
         settings.trusted = SortedSet(trusted.map(\.key.id))
         settings.joined = SortedSet(Set(settings.trusted).subtracting(transport.peers.map(\.key.id)))
         #if MUTANTS

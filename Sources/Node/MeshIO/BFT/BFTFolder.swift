@@ -30,36 +30,32 @@ package enum BFTFolder {
 
     /// Checks the directory in a locked log folder, and creates it at the node's first start.
     static func prepare(
-        in folder: String, _ settings: Mesh.BFTSettings, _ storage: Storage.Settings,
-        _ transport: TCPTransport.Configuration
+        in folder: String, _ settings: Mesh.BFTSettings, _ storage: Storage.Settings, as own: PublicKey, isFirst: Bool
     ) throws(MeshError) {
         guard IncarnationHistory.nodes(in: folder) == nil else {
             throw .configuration("\(folder): this node has run with Raft, and cannot change its consensus")
         }
         let problem: String?
-        do { problem = try open(in: folder, settings, storage, transport) } catch { throw .storage(error) }
+        do { problem = try open(in: folder, settings, storage, as: own, isFirst: isFirst) } catch {
+            throw .storage(error)
+        }
         if let problem { throw .configuration("\(folder): \(problem)") }
     }
 
     /// - Returns: Why the node must not start; `nil` if it may.
     private static func open(
-        in folder: String, _ settings: Mesh.BFTSettings, _ storage: Storage.Settings,
-        _ transport: TCPTransport.Configuration
+        in folder: String, _ settings: Mesh.BFTSettings, _ storage: Storage.Settings, as own: PublicKey, isFirst: Bool
     ) throws(FileError) -> String? {
-        let (path, own) = ("\(folder)/\(name)", transport.identity.publicKey)
-        let marker = transport.firstStartMarker.flatMap { exists($0) ? $0 : nil }
+        let path = "\(folder)/\(name)"
         if let problem = try ownershipProblem(in: folder, own, settings) { return problem }
         if exists("\(path)/owner") {
             guard try hasRecords(path) else { return loss }
         } else {
-            guard marker != nil || transport.presumesFirstStart || (try? hasRecords(path)) == true else { return loss }
+            guard isFirst || (try? hasRecords(path)) == true else { return loss }
             var log = try LogDriver<BFT.Stable>(opening: path, settings: ServiceLoop.logSettings(storage))
             try log.close()
             try claim(in: folder, own, settings)
         }
-        guard let marker else { return nil }
-        guard unsafe unlink(marker) == 0 else { throw FileError(errno, at: marker) }
-        try FileDirectory.syncName(of: marker)
         return nil
     }
 

@@ -31,15 +31,9 @@ extension Mesh {
             transport.overlay = configuration.overlay.map { .init(settings: $0, plainTimeToLive: timeToLive) }
             if let bft = configuration.bft {
                 try bft.check(configuration, transport)
-                // Without a history, no peer can stop this node by calling it a copy.
-                if let folder = configuration.folder {
-                    try BFTFolder.prepare(in: folder, bft, configuration.storage, transport)
-                }
                 transport.isOpen = false
-            } else if let folder = configuration.folder {
-                transport.history = try AmnesiaHost(
-                    startingIn: folder, as: configuration.node.id, marker: transport.firstStartMarker)
             }
+            if let folder = configuration.folder { try Self.recordStart(in: folder, configuration, &transport) }
             let links = try Self.listen(transport)
             if let history = transport.history, let raft = configuration.node.raft {
                 history.watch(raft, transport, trusted: links.trust.contacts)
@@ -50,6 +44,22 @@ extension Mesh {
         channels.sign(as: transport.identity)
         services.sign(as: transport.identity)
         channels.backups.transport = transport
+    }
+
+    /// Records a start in the locked log folder, and whether it is the first; any other must not trust an empty log.
+    private static func recordStart(
+        in folder: String, _ configuration: Configuration, _ transport: inout TCPTransport.Configuration
+    ) throws(MeshError) {
+        let markers = StartMarkers(besideLog: folder)
+        let isFirst = transport.presumesFirstStart || markers?.isNew == true
+        let own = transport.identity.publicKey
+        if let bft = configuration.bft {
+            // Without a history, no peer can stop this node by calling it a copy.
+            try BFTFolder.prepare(in: folder, bft, configuration.storage, as: own, isFirst: isFirst)
+        } else {
+            transport.history = try AmnesiaHost(startingIn: folder, as: own.id, isFirst: isFirst)
+        }
+        do { try markers?.noteStart() } catch { throw .storage(error) }
     }
 
     private static func listen(_ transport: TCPTransport.Configuration) throws(MeshError) -> TCPTransport {

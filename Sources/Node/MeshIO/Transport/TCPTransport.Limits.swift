@@ -80,17 +80,12 @@ extension TCPTransport {
         public var trustFile: String?
         /// The incarnations of the node and of its peers; without it a copied folder is not detected.
         package var history: AmnesiaHost?
-        /// Whether a voter with an empty log folder counts as new unless a peer remembers it; `true` by default.
+        /// Whether the node has never run, for a folder that `mesh init` or `mesh join` has not marked as new.
         ///
-        /// With `false`, it votes only after a leader has repaired it, or after all other initial voters have confirmed
-        /// that the cluster is new. That is safer, but the first start then needs every initial voter.
-        public var presumesFirstStart: Bool = true
-        /// Replaces the time for which a node waits for its peers before it votes, in tests.
-        package var peerWaitTime: Interval?
-        /// A file that marks the node as one that has never run; the first start removes it.
-        package var firstStartMarker: String?
-        /// Whether the node's cluster exists already unless that file does, so that an only voter must not start one.
-        package var isFounded: Bool = false
+        /// A node with an empty log otherwise votes only once a leader has repaired it, or all other initial voters
+        /// have confirmed that the cluster is new. Set it only in the run that creates the node's key: a node that has
+        /// lost its log and counts as new can make the cluster lose acknowledged writes.
+        public var presumesFirstStart: Bool = false
         /// Whether probes and small gossip travel over UDP where it gets through.
         public var usesDatagrams = true
         /// Replaces the system's resolver in tests.

@@ -35,8 +35,8 @@ extension AmnesiaGuard {
         case refusesSecondFounding
         case awaitsConfirmation(from: [NodeID])
         case firstStartSettled
-        /// A new, empty cluster begins; it is suspicious if a new node would have been marked as one.
-        case newCluster(isSuspicious: Bool)
+        /// A new, empty cluster begins, although this node is not marked as new.
+        case newCluster
 
         /// The only voter has begun to wait for members that may have joined since its folder was saved.
         case awaitsMembers

@@ -16,10 +16,6 @@ package struct AmnesiaGuard: Sendable {
     /// What the guard knows of the node's configuration.
     package struct Settings: Sendable {
         package var raft: Raft.Settings = Raft.Settings()
-        /// Whether an empty log counts as new unless a peer remembers the node.
-        package var presumesFirstStart: Bool = false
-        /// Whether a file marks the folder of a node that has never run.
-        package var marksNewNodes: Bool = false
         /// Whether the folder shows that the node's cluster exists already.
         package var isFounded: Bool = false
         /// How long to wait for peers after the start.
@@ -79,7 +75,6 @@ package struct AmnesiaGuard: Sendable {
     /// - Parameter foundingID: A random id for the cluster, should this node be its first leader.
     package mutating func watch(_ settings: Settings, foundingID: UInt64) {
         self.settings = settings
-        self.settings.presumesFirstStart = settings.presumesFirstStart || history.isNew
         (exchange.checksLog, divergence.foundingID) = (true, foundingID)
         // Channels and services take requests before the loop first consults the guard.
         recoveredMember = history.recoveredPeers.first { settings.trusted.contains($0) }
@@ -179,7 +174,7 @@ package struct AmnesiaGuard: Sendable {
         let voters = status.configuration.voters.filter { $0 != status.id }
         hold.awaited = SortedSet(voters.isEmpty ? settings.trusted.filter { $0 != status.id } : voters)
         hold.deadline = now + settings.waitTime
-        hold.isUnproven = !settings.presumesFirstStart && status.term == .zero && !status.isAmnesiac
+        hold.isUnproven = !history.isNew && status.term == .zero && !status.isAmnesiac
         // Age alone is no evidence: a single node that was merely stopped must serve at once.
         let isSuspect = history.doubt == .copied || (history.doubt == .old && !hold.awaited.isEmpty)
         hold.awaitsMembers =
@@ -321,7 +316,7 @@ package struct AmnesiaGuard: Sendable {
         let isAlone = voters.isEmpty && now < hold.deadline + .seconds(4)
         if missing.isEmpty, !isAlone {
             hold.isUnproven = false
-            notices += [.firstStartSettled, .newCluster(isSuspicious: settings.marksNewNodes)]
+            notices += [.firstStartSettled, .newCluster]
         } else if !missing.isEmpty, now >= hold.deadline {
             notices.append(.awaitsConfirmation(from: missing))
         }

@@ -19,8 +19,9 @@ struct RecordBackupNodeTests {
             configuration.storage.segmentBytes = 1 << 16
             configuration.operationTimeout = timeout
             let peers = contacts.filter { $0.key != own.key }
-            nodes.append(
-                Mesh(configuration, over: TCPTransport.Configuration(identity: key, listen: own.address, peers: peers)))
+            var transport = TCPTransport.Configuration(identity: key, listen: own.address, peers: peers)
+            transport.presumesFirstStart = backup == nil
+            nodes.append(Mesh(configuration, over: transport))
         }
         for node in nodes { try await node.start() }
         for node in nodes { try await LinkedNodes.wait { try await node.peers.count == keys.count - 1 } }

@@ -21,6 +21,7 @@ struct BFTNodeTests {
             var transport = TCPTransport.Configuration(
                 identity: identities[index], listen: own.address, peers: contacts.filter { $0 != own })
             transport.limits.dialDelay = .milliseconds(50)
+            transport.presumesFirstStart = true
             return Mesh(configuration, over: transport)
         }
     }

@@ -62,7 +62,7 @@ struct GuardedGroup {
         }
         history.addStart(number: random() | 1, isFirst: isFirst)
         var settings = AmnesiaGuard.Settings()
-        (settings.marksNewNodes, settings.waitTime) = (true, .milliseconds(2_500))
+        settings.waitTime = .milliseconds(2_500)
         var amnesiaGuard = AmnesiaGuard(history)
         amnesiaGuard.watch(settings, foundingID: random())
         processes[node] = Process(raft: makeRaft(node), amnesiaGuard: amnesiaGuard)

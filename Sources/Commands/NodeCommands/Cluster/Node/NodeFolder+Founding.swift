@@ -4,20 +4,15 @@ import MeshRuntime
 import SimulationCommands
 
 // An only initial voter needs no other node to found a cluster, so nothing but its folder can keep it from doing so
-// twice. The mark is in the settings, which survive a new volume, and it is a comment, which older builds ignore.
+// twice.
 extension NodeFolder {
-    private static let foundedPrefix: String = "# founded:"
-
-    /// Whether the node may found a cluster only while it is marked as new.
-    var isMarkedAsFounded: Bool {
-        ((try? Files.lines(settingsPath)) ?? []).contains { $0.hasPrefix(Self.foundedPrefix) }
-    }
+    var markers: StartMarkers { StartMarkers(in: path) }
 
     /// Appends the mark, which keeps the owner of the file and any link to it.
     func markAsFounded() throws {
         let old = try Files.bytes(settingsPath)
         let line =
-            (old.isEmpty || old.last == UInt8(ascii: "\n") ? "" : "\n") + Self.foundedPrefix
+            (old.isEmpty || old.last == UInt8(ascii: "\n") ? "" : "\n") + StartMarkers.foundedPrefix
             + " keep this line; it stops the node from starting a second cluster if its log is lost.\n"
         do {
             let file = try FileHandle(forWritingTo: URL(fileURLWithPath: settingsPath))
@@ -30,7 +25,7 @@ extension NodeFolder {
 
     /// Adds the mark to settings from an older build or another tool, once the node has a log.
     func markAsFounded(once mesh: Mesh) async {
-        guard !isMarkedAsFounded else { return }
+        guard !markers.isFounded else { return }
         while (try? await mesh.inspect { ($0.node.raft?.log.lastIndex ?? .zero) > .zero }) != true {
             guard (try? await Task.sleep(for: .milliseconds(200))) != nil else { return }
         }

@@ -268,10 +268,6 @@ extension NodeSettings {
         configuration.isOpen = isOpen
         configuration.admins = Set(admins)
         configuration.search = search
-        configuration.presumesFirstStart = false
-        // "mesh init" and "mesh join" create this file.
-        configuration.firstStartMarker = "\(folder.path)/new"
-        configuration.isFounded = folder.isMarkedAsFounded
         configuration.trustFile = folder.trustPath
         return configuration
     }

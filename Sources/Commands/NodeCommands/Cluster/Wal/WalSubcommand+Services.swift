@@ -16,7 +16,7 @@ extension WalSubcommand {
     /// Reports a node with Byzantine consensus that has been started before, and lacks the whole folder of its votes.
     static func checkVotesExist(of node: NodeFolder, _ options: Options) -> ExitStatus {
         let path = "\(node.logPath)/\(BFTFolder.name)"
-        guard Files.isFolder(path) != true, !Files.exists("\(node.path)/new"),
+        guard Files.isFolder(path) != true, !Files.exists(node.markers.newPath),
             (try? NodeSettings(node, Arguments([], subcommand: definition)))?.consensus.isBFT == true
         else { return .success }
         return report("damaged", .failure, path, BFTFolder.loss, options)
