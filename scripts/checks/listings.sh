@@ -2,7 +2,8 @@
 # Extracts and compiles the Swift listings of the manual, for check-snippets and Tests/Stored. Source it in the root of
 # the repository.
 
-# split_page PAGE PREFIX: writes the programs of a page to PREFIX.1.swift and so on.
+# split_page PAGE PREFIX: writes the programs of a page to PREFIX.1.swift and so on, and what they must
+# print to PREFIX.1.output.
 # Prose is replaced by empty lines, so that the compiler's line numbers are those of the page.
 split_page() {
     awk -v page="$1" -v out="$2" '
@@ -10,14 +11,17 @@ split_page() {
         BEGIN { program = 1 }
         part == "hidden" && /-->/ { part = ""; next }
         part != "" && /^ *```+ *$/ { part = ""; next }
+        part == "output" { print > (out "." program ".output"); next }
         part != "" { if (part != "skipped") { line[program, NR] = $0; used[program] = 1 }; next }
         /^<!-- swift$/ { part = "hidden"; next }
         /^<!-- swift: another program -->$/ { program++; next }
         /^<!-- swift: not compiled, because .+ -->$/ { skips = 1; next }
+        /^<!-- swift: output -->$/ { prints = 1; next }
+        prints && /^```/ { part = "output"; prints = 0; next }
         /^<!-- *swift/ { refuse("no such comment for scripts/checks/check-snippets; its first lines list them"); next }
         /^ *```+ *swift/ { part = skips ? "skipped" : "shown"; skips = 0; next }
         END {
-            if (part != "") refuse("a Swift block or comment does not end")
+            if (part != "" || prints) refuse("a Swift block or comment does not end")
             for (p = 1; p <= program; p++) if (used[p]) {
                 file = out "." p ".swift"
                 for (n = 1; n <= NR; n++) print line[p, n] > file
@@ -55,6 +59,12 @@ compile_listing() {
     local form=()
     if grep -q '^@main' "$1"; then form=(-parse-as-library); fi
     swiftc "${swift_options[@]}" "${form[@]}" "$@"
+}
+
+# link_listing FILE PROGRAM BUILD: links a listing with the objects of the command, without its main function.
+link_listing() {
+    grep -v '/mesh\.build/' "$3/mesh.product/Objects.LinkFileList" >"$2.objects" &&
+        compile_listing "$1" -module-name listing -o "$2" "@$2.objects" -Xlinker --strip-debug
 }
 
 # check_listing FILE: the listing compiles. Most released listings are still in the manual, so one that has compiled
