@@ -1,0 +1,1 @@
+#error "MeshTables needs Linux; import it under #if os(Linux). See docs/guides/installing.md of Mesh for other platforms."
