@@ -1,0 +1,1 @@
+../bugs/bug_search.py

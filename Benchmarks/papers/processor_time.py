@@ -1,0 +1,1 @@
+../scale/processor_time.py
