@@ -1,1 +1,1 @@
-../bugs/bug_search.py
+../scale/bug_search.py
