@@ -33,6 +33,9 @@ enum LintRules {
                 rule: "unsafe", path: "Sources/MeshCore/Machine/Probe.swift",
                 reason: "a step reaches the simulation through the outbox, which has space for only one pointer"),
             Exception(
+                rule: "unsafe", path: "Sources/Scenarios/Run/Traps/TrapGuard.swift",
+                reason: "the guard is a process-wide global, and a half-changed value must not be released"),
+            Exception(
                 rule: "unsafe", path: "Sources/MeshCore/Basics/Bytes.swift",
                 reason: "the bytes of a literal can only be read through its buffer"),
             Exception(

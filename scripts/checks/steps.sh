@@ -35,6 +35,7 @@ steps=(
     "hub|rest|turn|the hub speaks PeerPigeon's protocol, WebSocket and TLS to the websockets package, federates and keeps its limits"
     "webrtc|rest|turn|native nodes exchange data over WebRTC with aiortc, Chromium and each other"
     "wasm|rest|turn|the pure targets compile as Embedded Swift, for the playground and for the JavaScript library"
+    "apple|rest|beside|the core compiles as Embedded Swift for iOS, and elsewhere than on Linux a library that needs it says so"
     "browser|rest|turn|the pages work in a headless browser: content, keyboard and frame rate"
     "tabs|rest|turn|the JavaScript library, as npm installs it, works in Chromium, Firefox, WebKit and Node.js, and beside native nodes"
     "stored-library|rest|turn|the tabs' storage of each released commit opens whole"
@@ -362,6 +363,8 @@ step_decoders() {
 step_hostile() { .build/release/torture peers --count 20000; }
 
 step_alone() { scripts/checks/check-alone; }
+
+step_apple() { scripts/checks/check-apple; }
 
 step_purity() { scripts/checks/check-purity; }
 

@@ -55,8 +55,6 @@ extension Scenario {
 
     /// The custom protocol that a cluster runs.
     public struct CustomPart: Equatable, Sendable {
-        /// What a front end has found in the protocol's source that nothing calls; no run then holds.
-        package var declarationError: String?
         public let name: Bytes
         /// The quoted operand after the name; empty if there is none.
         public var operand = Bytes()

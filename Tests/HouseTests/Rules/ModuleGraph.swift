@@ -76,7 +76,7 @@ enum ModuleGraph {
         "CommandArguments": ["MeshCore"],
         // The engine knows no kind of subject but state machines; the others depend on it.
         "CampaignEngine": [
-            "MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "FaultSearch", "CCoverage", "SourceAudit",
+            "MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "FaultSearch", "CCoverage",
             "MeshPages",
             "CommandSupport",
             "CommandArguments", "CPages", "CPresentRun",
@@ -111,7 +111,7 @@ enum ModuleGraph {
             "MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "MeshHTTP", "MeshPages", "CPages", "CPresentRun",
             "ExternalPrograms", "ModelChecking", "VirtualHosts", "ProcessSimulation", "CampaignEngine",
             "CommandArguments",
-            "CommandSupport",
+            "CommandSupport", "TrapHandling",
         ],
         "ProtocolCommands": [
             "MeshChannels", "ChannelSimulation", "SimulationCommands", "MeshServices", "MeshOverlay", "MeshDHT",
@@ -130,7 +130,6 @@ enum ModuleGraph {
         "mesh-sim": ["SimulationCommands", "ProtocolCommands"],
         "FaultSearch": ["MeshCore", "Scenarios"],
         "CCoverage": [],
-        "SourceAudit": ["Scenarios"],
         "RuntimeMetadata": [],
         // The standard library is imported by name for its reflection of stored fields.
         "ModelChecking": ["MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "RuntimeMetadata", "Swift"],
@@ -139,8 +138,8 @@ enum ModuleGraph {
         "ProtocolKit": ["MeshCore", "MeshCodable", "Simulator", "Scenarios"],
         // Tests that use this module already depend on Swift Testing.
         "MeshTesting": [
-            "MeshCore", "Simulator", "Scenarios", "MeshPages", "CPresentRun", "ModelChecking", "SourceAudit",
-            "FaultSearch", "Testing",
+            "MeshCore", "Simulator", "Scenarios", "MeshPages", "CPresentRun", "ModelChecking",
+            "FaultSearch", "TrapHandling", "Testing",
         ],
         // The package that `mesh new` generates, by target name and by folder name.
         "starter": ["MeshCore", "Scenarios", "MeshHarness"],
@@ -153,6 +152,7 @@ enum ModuleGraph {
             "MeshCore", "Simulator", "Scenarios", "AsyncPrograms", "CNodeThread", "CPresentRun", "_Concurrency",
         ],
         "CPresentRun": [],
+        "TrapHandling": ["Scenarios", "CPresentRun"],
         "CNodeThread": [],
         "AsyncRuntime": ["MeshCore", "MeshRuntime", "AsyncPrograms"],
         "MeshPages": ["MeshCore", "Scenarios", "CPages"],
@@ -186,7 +186,7 @@ enum ModuleGraph {
         "SimulationCommands", "NodeCommands", "MeshRuntime", "AsyncPrograms", "AsyncSimulation", "AsyncRuntime",
         "MeshIO", "MeshTables", "SQLitePages",
         "mesh-attach", "ExternalPrograms", "MeshWebSocket", "MeshWebRTC", "mesh-hub", "ModelChecking", "MeshCodable",
-        "RoomReplay", "SourceAudit", "VirtualHosts", "ProcessSimulation", "CampaignEngine",
+        "RoomReplay", "VirtualHosts", "ProcessSimulation", "CampaignEngine",
         "CommandSupport",
     ]
 
@@ -210,11 +210,11 @@ enum ModuleGraph {
         let line: Int
     }
 
-    /// Extracts the targets from the text of a manifest.
+    /// Extracts the targets from the text of a manifest, without those that replace a library outside Linux.
     static func targets(of manifest: SourceFile) -> [Target] {
         let tokens = manifest.tokens
         return ["target", "executableTarget", "testTarget", "systemLibrary"].flatMap { kind in
-            manifest.indices(of: ". \(kind) (").map { index in
+            manifest.indices(of: ". \(kind) (").filter { tokens[$0 + 5].text != "library" }.map { index in
                 let end = manifest.closing(index + 2)
                 var name = ""
                 var dependencies: [String] = []

@@ -109,7 +109,7 @@ struct IncarnationTests {
     func restarts() throws {
         let crashes = "timeline\n  every 400ms crash random 1 for 100ms\nexpect\n  always fresh-numbers"
         let first = try run(crashes)
-        #expect(first.report.verdict == .held)
+        #expect(first.report.verdictOfTestedLines == .held)
         #expect(first.report.metrics.restarts > 5)
         #expect(first.report.digest == (try run(crashes)).report.digest)
         #expect(first.report.digest != (try run(crashes, seed: 2)).report.digest)
@@ -139,8 +139,9 @@ struct IncarnationTests {
 
     @Test("Settings of the short form are set, refused and suggested by name")
     func settings() throws {
-        #expect(try run("  lives patience 100ms\nexpect\n  at end: all patient == no").report.verdict == .held)
-        #expect(try run("expect\n  at end: all patient == yes").report.verdict == .held)
+        #expect(
+            try run("  lives patience 100ms\nexpect\n  at end: all patient == no").report.verdictOfTestedLines == .held)
+        #expect(try run("expect\n  at end: all patient == yes").report.verdictOfTestedLines == .held)
         #expect(throws: Scenario.ParseFailure.self) { try run("  lives patience 0s") }
         #expect(throws: Scenario.ParseFailure.self) { try run("  lives patients 1s") }
         #expect(IncarnationProbe.Settings().namedSettings.count == 1)
@@ -150,7 +151,7 @@ struct IncarnationTests {
     func answers() throws {
         let clients = "workload kv\n  on n1  rate 100/s  keys 2\nexpect\n  always linearizable\n"
         let run = try run(clients + "  at end: n1 role == keeper\n  at end: n1 keys == 2\n  at end: n2 role == other")
-        #expect(run.report.verdict == .held)
+        #expect(run.report.verdictOfTestedLines == .held)
         #expect(run.report.metrics.committed > 400)
     }
 

@@ -134,7 +134,7 @@ struct OneShotProtocolTests {
         for seed in 1...25 as ClosedRange<UInt64> {
             var run = BasicRun<ForgetfulPaxos>(try ForgetfulPaxos.fuzzed(seed: seed) { nil }, seed: seed)
             while !run.advance() {}
-            #expect(run.report.verdict != .unknown, "seed \(seed)")
+            #expect(run.report.verdictOfTestedLines != .unknown, "seed \(seed)")
         }
     }
 }

@@ -5,6 +5,7 @@ import ModelChecking
 public import Scenarios
 import Simulator
 public import Testing
+import TrapHandling
 
 /// Checks every order of events in a scenario's cluster within bounds, and records an issue unless all hold.
 ///
@@ -37,6 +38,7 @@ public func explore<Tested: Subject>(
     requests: Int? = nil, depth: Int? = nil, instantDisks: Bool = false, symmetric: [NodeID] = [],
     memoryBytes: Int = 2 << 30, sourceLocation: SourceLocation = #_sourceLocation
 ) throws -> Int {
+    TrapHandling.install()
     let source = Array(text.utf8)
     let scenario: Scenario
     do {

@@ -3,6 +3,7 @@ import FaultSearch
 public import MeshCore
 public import Scenarios
 public import Testing
+import TrapHandling
 
 /// Runs generated scenarios in a test, and records an issue for each distinct failure.
 ///
@@ -25,6 +26,7 @@ public func fuzz<Tested: Subject>(
     _ subject: Tested.Type, seeds: ClosedRange<UInt64> = 1...100, settings: [String] = [], maxUnknown: Ratio? = nil,
     sourceLocation: SourceLocation = #_sourceLocation
 ) throws {
+    TrapHandling.install()
     let pinned = try settings.isEmpty ? nil : PinnedSettings(settings, knowing: Tested.vocabulary)
     defer { set_present_run(nil) }
     var electionTime: Interval??

@@ -4,6 +4,7 @@ import MeshPages
 public import Scenarios
 import Simulator
 public import Testing
+import TrapHandling
 
 /// Runs a scenario with many seeds in a test, and records an issue for the first seed that fails.
 ///
@@ -30,6 +31,7 @@ public func simulate<Tested: Subject>(
     _ subject: Tested.Type, _ text: String, seeds: ClosedRange<UInt64> = 1...100, maxUnknown: Ratio? = nil,
     sourceLocation: SourceLocation = #_sourceLocation
 ) throws {
+    TrapHandling.install()
     let source = Array(text.utf8)
     let scenario: Scenario
     do {
@@ -38,7 +40,7 @@ public func simulate<Tested: Subject>(
         Issue.record("\(error.render(source: source, file: "scenario"))", sourceLocation: sourceLocation)
         throw error
     }
-    // Name each run, so that a trap in a machine's code prints the seed before the process exits.
+    // Name each run, so that a crash prints the seed before the process exits.
     defer { set_present_run(nil) }
     let cells = scenario.variations.isEmpty ? [scenario] : scenario.cells.map(\.scenario)
     var sweep = Sweep(scenario, maxUnknown: maxUnknown)
@@ -56,8 +58,8 @@ public func simulate<Tested: Subject>(
             cellSweeps[index].add(report)
             if report.verdict == .broken { return recordBroken(report, Tested.self, cell, sourceLocation) }
             // A run that a checker could not decide explains more than one that tested nothing.
-            if report.checkedVerdict == .unknown, firstUnknown?.verdict != .unknown {
-                if firstUnknown == nil || report.verdict == .unknown { firstUnknown = report }
+            if report.checkedVerdict == .unknown, firstUnknown?.verdictOfTestedLines != .unknown {
+                if firstUnknown == nil || report.verdictOfTestedLines == .unknown { firstUnknown = report }
             }
         }
     }
@@ -73,7 +75,7 @@ private func recordUnknown(_ sweep: Sweep, cells: [Sweep], first: Report?, _ loc
     if let first {
         lines = ["seed \(first.seed) has the verdict unknown (\(sweep.unknownCount) of \(sweep.runCount) runs)"]
         // The gaps explain the lines that a run did not test.
-        if first.outcomes.allSatisfy({ $0.untested == nil }) || first.verdict == .unknown {
+        if first.outcomes.allSatisfy({ $0.untested == nil }) || first.verdictOfTestedLines == .unknown {
             lines += first.unknownReasons
         }
     }

@@ -25,8 +25,7 @@ package struct StartMarkers {
     /// Whether the node has founded its cluster unless it is new, so that as the only voter it must not do so again.
     package var isFounded: Bool {
         let settings = (try? WholeFile.read("\(nodeFolder)/settings")) ?? []
-        return String(decoding: settings, as: UTF8.self).trimmingPrefix("\u{FEFF}")
-            .split(whereSeparator: \.isNewline).contains { $0.hasPrefix(Self.foundedPrefix) }
+        return TextFile.Lines(settings).contains { $0.starts(with: Self.foundedPrefix.utf8) }
     }
 
     /// Whether the node has never run.

@@ -69,7 +69,8 @@ package enum BFTFolder {
         in folder: String, _ own: PublicKey, _ settings: Mesh.BFTSettings
     ) throws(FileError) -> String? {
         let path = "\(folder)/\(name)/owner"
-        guard let found = try WholeFile.read(path), found != ownership(own, settings) else { return nil }
+        guard let found = try WholeFile.readText(path) else { return nil }
+        guard TextFile.content(of: found.lines) != ownership(own, settings) else { return nil }
         return "this log belongs to another key or to other initial voters; restore those in \(path)"
     }
 

@@ -140,7 +140,7 @@ extension BasicRun {
     mutating func finish() {
         guard !isFinished else { return }
         isFinished = true
-        unknownReason = Tested.declarationError ?? scenario.cluster.custom?.declarationError ?? unknownReason
+        unknownReason = Tested.declarationError ?? unknownReason
         if unknownReason == nil, stopsAt == nil, !recorder.isViolated { unknownReason = recorder.hostReport.openReason }
         observers.checkAtEnd(simulation)
         settlePendingFaults()
