@@ -87,7 +87,8 @@ step_install() {
 }
 
 step_format() {
-    local places=(Package.swift Sources Tests Examples Benchmarks/Package.swift Benchmarks/Sources scripts/build packaging)
+    local places=(Package.swift Sources Tests Examples Benchmarks/Package.swift Benchmarks/Sources scripts/build packaging
+        Benchmarks/papers/Package.swift Benchmarks/papers/Sources)
     swift format lint --strict --recursive "${places[@]}" || return
     scripts/lint && scripts/linters/self-test
 }
