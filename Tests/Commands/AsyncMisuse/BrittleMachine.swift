@@ -80,7 +80,7 @@ extension BrittleMachine: Subject {
         mutating func code(_ fields: inout FieldCoder) throws(WireError) { try fields.field("mistake", &mistake) }
     }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: OutputChecker {
         typealias Machine = BrittleMachine
 
         static var properties: [Property] { [Property("calm", "nothing is reported")] }

@@ -171,7 +171,7 @@ extension FastPaxos.Acceptor {
 }
 
 extension FastPaxos: Subject {
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: OutputChecker {
         typealias Machine = FastPaxos
 
         static let agreement = Property("agreement", "all nodes learn the same value for each slot")

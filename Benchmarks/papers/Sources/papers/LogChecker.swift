@@ -1,7 +1,7 @@
 import MeshHarness
 
 /// The safety properties of a replicated log.
-struct LogChecker<Machine: LogMachine>: Checker {
+struct LogChecker<Machine: LogMachine>: OutputChecker {
     static var agreement: Property { Property("agreement", "all nodes apply the same entry at each index") }
     static var oneLeader: Property { Property("unique-leader", "each term has at most one leader") }
     static var properties: [Property] { [agreement, oneLeader] }
