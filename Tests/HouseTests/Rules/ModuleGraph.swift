@@ -152,7 +152,7 @@ enum ModuleGraph {
             "MeshCore", "Simulator", "Scenarios", "AsyncPrograms", "CNodeThread", "CPresentRun", "_Concurrency",
         ],
         "CPresentRun": [],
-        "TrapHandling": ["Scenarios", "CPresentRun"],
+        "TrapHandling": ["Scenarios", "CPresentRun", "Synchronization"],
         "CNodeThread": [],
         "AsyncRuntime": ["MeshCore", "MeshRuntime", "AsyncPrograms"],
         "MeshPages": ["MeshCore", "Scenarios", "CPages"],

@@ -16,7 +16,8 @@ struct BenchmarkScenarioTests {
             at: folder, includingPropertiesForKeys: nil, options: .skipsHiddenFiles)
         let paths = files?.compactMap { ($0 as? URL)?.path } ?? []
         return paths.filter { $0.hasSuffix(".mesh") }.map { $0.components(separatedBy: "/Benchmarks/").last ?? $0 }
-            .sorted()
+            // Those need the protocols of their own package.
+            .filter { !$0.hasPrefix("papers/") }.sorted()
     }()
 
     /// Replacements that make a scenario cheap enough for every test run.

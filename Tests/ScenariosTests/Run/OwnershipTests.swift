@@ -2,6 +2,7 @@ import MeshCore
 import Scenarios
 import Simulator
 import Testing
+import TrapHandling
 
 /// Counts the steps at which copy-on-write would have to copy its state.
 private struct CopyCounter: StateMachine, Subject {
@@ -35,7 +36,7 @@ private struct CopyCounter: StateMachine, Subject {
 
 @Suite("The ownership of a run's state")
 struct OwnershipTests {
-    @Test("A run copies its machines once for a fork, and never for clients, faults or conditions")
+    @Test("A run copies its machines once for a call or a fork, and never for clients, faults or conditions")
     func copiesOnlyForForks() throws {
         let text = """
             scenario "copies"
@@ -52,14 +53,17 @@ struct OwnershipTests {
               never messages > 1000000
             """
         let scenario = try Scenario.parse(Array(text.utf8), knowing: CopyCounter.vocabulary)
+        TrapHandling.install()
         var run = BasicRun<CopyCounter>(scenario, seed: 1)
         func copies(in run: BasicRun<CopyCounter>) -> [Int] { run.simulation.nodes.map { run.simulation[$0].copies } }
         let initial = copies(in: run)
-        for _ in 0..<10 { _ = run.advance(events: 100) }
-        #expect(run.eventCount >= 1_000 && copies(in: run) == initial)
+        _ = run.advance(events: 1_000)
+        // Each call keeps one copy, to which a trap returns.
+        let advanced = copies(in: run)
+        #expect(run.eventCount >= 1_000 && advanced == initial.map { $0 + 1 })
         let fork = run
-        while !run.advance(events: 100) {}
-        #expect(copies(in: run) == initial.map { $0 + 1 })
-        #expect(copies(in: fork) == initial)
+        _ = run.advance()
+        #expect(copies(in: run) == advanced.map { $0 + 1 })
+        #expect(copies(in: fork) == advanced)
     }
 }

@@ -132,12 +132,12 @@ struct OwnCodeTests {
         #expect(try run(CheckedAtEnd.self, nodes: 1).report.checkedVerdict == .held)
     }
 
-    @Test("A campaign names the mark, the property and the snapshot that no run evaluated")
+    @Test("A campaign names the snapshot that no run evaluated")
     func unevaluated() throws {
         try withKnownIssue {
             try fuzz(Unevaluated.self, seeds: 1...1)
         } matching: { issue in
-            ["a stranger calls", "always never-reported", "snapshot"].allSatisfy { issue.description.contains($0) }
+            issue.description.contains("no run tested the snapshot")
         }
     }
 

@@ -19,6 +19,7 @@ struct LinkedNodes {
             var transport = TCPTransport.Configuration(
                 identity: identities[index], listen: contacts[index].address, peers: peers)
             transport.isOpen = false
+            transport.presumesFirstStart = true
             transport.limits.dialDelay = .milliseconds(50)
             return Mesh(configuration, over: transport)
         }
