@@ -11,6 +11,8 @@ enum LintRules {
         // Readability.
         .lineLength, .fileLength, .functionLength, .standardProtocolFiles, .noDefaultInStep, .documentation,
         .noTodoComments, .programMeansAsyncProgram,
+        // Input.
+        .oneReaderOfText,
         // Files other than Swift sources.
         .scenariosHaveDescription, .noMachinePaths, .noSiblingFolder, .noBrokenLinks, .namedPagesExist,
         .quotedMessagesExist,
@@ -30,6 +32,9 @@ enum LintRules {
             Exception(
                 rule: "unsafe", path: "Sources/MeshCore/Machine/Probe.swift",
                 reason: "a step reaches the simulation through the outbox, which has space for only one pointer"),
+            Exception(
+                rule: "unsafe", path: "Sources/Scenarios/Run/Traps/TrapGuard.swift",
+                reason: "the guard is a process-wide global, and a half-changed value must not be released"),
             Exception(
                 rule: "unsafe", path: "Sources/MeshCore/Basics/Bytes.swift",
                 reason: "the bytes of a literal can only be read through its buffer"),
@@ -61,7 +66,22 @@ enum LintRules {
             Exception(
                 rule: "no existentials", path: "Sources/Scenarios/Subject/Reflection.swift",
                 reason: "it compares the user's types, and does not exist in Embedded Swift"),
-        ] + injectedNondeterminism + timingInRuntime
+        ] + injectedNondeterminism + timingInRuntime + ownLineEnds
+
+    /// The files that look for line ends themselves.
+    private static let ownLineEnds: [Exception] = [
+        ("System/CommandSupport/Files/TypedLines", "it waits for a line feed before it passes the input to `TextFile`"),
+        ("Node/MeshRuntime/Backup/BackupReader", "a backup is binary, and a changed line end in its header is damage"),
+        ("Node/MeshIO/Files/FileDirectory", "it reads the process id in a lock file"),
+        ("Harness/Campaigns/CampaignEngine/Guided/UnreachedCode", "it splits the output of the symbolizer"),
+        ("Commands/mesh-attach/Attach", "it splits its own message"),
+        ("Commands/NodeCommands/RealProcesses/ChildProcess", "it waits for the lines of a child process"),
+        ("Commands/SimulationCommands/Subcommands/CustomProtocols/HistorySubcommand", "it indents its own report"),
+        ("Commands/SimulationCommands/Subcommands/Debugging/BisectSubcommand", "it splits the output of git"),
+        ("Commands/SimulationCommands/Subcommands/Programs/Run/SharedInput", "it passes input on unchanged"),
+    ].map { name, reason in
+        Exception(rule: Rule.oneReaderOfText.name, path: "Sources/\(name).swift", reason: reason)
+    }
 
     /// The files of the runtime that keep time themselves.
     private static let timingInRuntime: [Exception] = [

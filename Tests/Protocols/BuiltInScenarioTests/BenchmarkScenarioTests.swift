@@ -16,7 +16,8 @@ struct BenchmarkScenarioTests {
             at: folder, includingPropertiesForKeys: nil, options: .skipsHiddenFiles)
         let paths = files?.compactMap { ($0 as? URL)?.path } ?? []
         return paths.filter { $0.hasSuffix(".mesh") }.map { $0.components(separatedBy: "/Benchmarks/").last ?? $0 }
-            .sorted()
+            // Those need the protocols of their own package.
+            .filter { !$0.hasPrefix("papers/") }.sorted()
     }()
 
     /// Replacements that make a scenario cheap enough for every test run.
@@ -50,6 +51,6 @@ struct BenchmarkScenarioTests {
         // With this seed, lite-long.mesh has a damaged disk and a loss rate near its maximum.
         var run = BasicRun<Tested>(try Scenario.parse(Array(text.utf8), knowing: Tested.vocabulary), seed: 8)
         while !run.advance(events: 10_000) {}
-        #expect(run.report.verdict == .held, "\(run.report.outcomes.map { $0.result })")
+        #expect(run.report.verdictOfTestedLines == .held, "\(run.report.outcomes.map { $0.result })")
     }
 }

@@ -61,7 +61,7 @@ private enum CheckedAtEnd: Subject {
     static var name: StaticString { "own" }
     static func makeMachine(_ plan: NodePlan<NoSettings>) -> Machine { UptimeWriter() }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: StorageChecker {
         typealias Machine = CheckedAtEnd.Machine
         static let late = Property("late", "it is false at the end")
         static var properties: [Property] { [late] }
@@ -95,7 +95,7 @@ private struct Unevaluated: StateMachine, Subject {
         }
     }
 
-    struct PropertyChecker: Checker {
+    struct PropertyChecker: InputChecker {
         typealias Machine = Unevaluated
         static let neverReported = Property("never-reported", "no code reports it")
         static var properties: [Property] { [neverReported] }
@@ -132,12 +132,12 @@ struct OwnCodeTests {
         #expect(try run(CheckedAtEnd.self, nodes: 1).report.checkedVerdict == .held)
     }
 
-    @Test("A campaign names the mark, the property and the snapshot that no run evaluated")
+    @Test("A campaign names the snapshot that no run evaluated")
     func unevaluated() throws {
         try withKnownIssue {
             try fuzz(Unevaluated.self, seeds: 1...1)
         } matching: { issue in
-            ["a stranger calls", "always never-reported", "snapshot"].allSatisfy { issue.description.contains($0) }
+            issue.description.contains("no run tested the snapshot")
         }
     }
 

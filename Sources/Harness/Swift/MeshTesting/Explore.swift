@@ -3,9 +3,9 @@ public import MeshCore
 import MeshPages
 import ModelChecking
 public import Scenarios
-import SourceAudit
 import Simulator
 public import Testing
+import TrapHandling
 
 /// Checks every order of events in a scenario's cluster within bounds, and records an issue unless all hold.
 ///
@@ -38,6 +38,7 @@ public func explore<Tested: Subject>(
     requests: Int? = nil, depth: Int? = nil, instantDisks: Bool = false, symmetric: [NodeID] = [],
     memoryBytes: Int = 2 << 30, sourceLocation: SourceLocation = #_sourceLocation
 ) throws -> Int {
+    TrapHandling.install()
     let source = Array(text.utf8)
     let scenario: Scenario
     do {
@@ -54,7 +55,7 @@ public func explore<Tested: Subject>(
     options.memoryBytes = memoryBytes
     unsafe set_present_run("explore(\(Tested.self).self, ...)")
     defer { set_present_run(nil) }
-    let result = try ModelChecker.explore(subject, SourceAudit.applied(to: scenario, of: subject), options)
+    let result = try ModelChecker.explore(subject, scenario, options)
     if let counterexample = result.counterexample {
         let (violation, scenario) = (counterexample.violation, counterexample.scenario)
         let page = ViewPage(BasicRun<Tested>(scenario, seed: scenario.seeds[0]))

@@ -2,8 +2,8 @@ import CPresentRun
 import FaultSearch
 public import MeshCore
 public import Scenarios
-import SourceAudit
 public import Testing
+import TrapHandling
 
 /// Runs generated scenarios in a test, and records an issue for each distinct failure.
 ///
@@ -26,6 +26,7 @@ public func fuzz<Tested: Subject>(
     _ subject: Tested.Type, seeds: ClosedRange<UInt64> = 1...100, settings: [String] = [], maxUnknown: Ratio? = nil,
     sourceLocation: SourceLocation = #_sourceLocation
 ) throws {
+    TrapHandling.install()
     let pinned = try settings.isEmpty ? nil : PinnedSettings(settings, knowing: Tested.vocabulary)
     defer { set_present_run(nil) }
     var electionTime: Interval??
@@ -43,8 +44,7 @@ public func fuzz<Tested: Subject>(
             electionTime = .some(measured)
             return measured
         }
-        let scenario: Scenario = SourceAudit.applied(
-            to: pinned?.applied(to: generated, seed: seed) ?? generated, of: subject)
+        let scenario: Scenario = pinned?.applied(to: generated, seed: seed) ?? generated
         let branches: [ExploredBranch] = branches(of: scenario, subject, seed: seed)
         guard !recordExternalCalls(Tested.self, atEnd: seed == seeds.upperBound, sourceLocation) else { return }
         if let report = branches.first?.report {
@@ -77,7 +77,6 @@ public func fuzz<Tested: Subject>(
         basis.add(counts.filter { $0.runs >= min(counts[0].runs, VerdictBasis.sampleSize) })
         lines = basis.excesses
         let isCustom = Tested.vocabulary.custom != nil
-        if isCustom { properties += SourceAudit.unevaluated(of: subject, besides: tally.marks.map(\.text)) }
         var evidence = CampaignEvidence(properties, isOwnCode: isCustom)
         for mark in tally.marks {
             evidence.add(mark: mark.text, evaluations: mark.asked, isSatisfied: mark.first != nil, isOwnCode: isCustom)

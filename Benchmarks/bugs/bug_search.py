@@ -1,0 +1,1 @@
+../scale/bug_search.py
