@@ -137,6 +137,8 @@ extension Commit {
         }
     }
 
+    /// The decoder reads names of at most 100 bytes.
+    static var clientContract: ClientContract { ClientContract(longestValue: 100) }
     static var operations: [StaticString] { ["begin"] }
     static func command(for operation: CustomOperation) -> Bytes? { operation.value }
 

@@ -144,6 +144,8 @@ extension WorkQueue {
         }
     }
 
+    /// The decoder reads names of at most 100 bytes.
+    static var clientContract: ClientContract { ClientContract(longestValue: 100) }
     static var operations: [StaticString] { ["add"] }
     static func command(for operation: CustomOperation) -> Bytes? { operation.value }
 

@@ -19,6 +19,8 @@ extension TwoPhaseCommit: Subject {
         TwoPhaseCommit(plan.id, of: plan.nodes, plan.settings)
     }
 
+    /// The decoder reads names of at most 100 bytes.
+    static var clientContract: ClientContract { ClientContract(longestValue: 100) }
     static var operations: [StaticString] { ["begin"] }
     static func command(for operation: CustomOperation) -> Bytes? { operation.value }
 

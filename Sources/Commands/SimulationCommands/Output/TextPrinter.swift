@@ -29,7 +29,7 @@ package enum TextPrinter {
         if verdict == .held, let counts = tested(sweep.evidenceCounts, sweep.operations, runs: sweep.runCount) {
             Terminal.print("        tested: " + counts)
         }
-        guard let single, single.verdict == .held else { return }
+        guard let single, single.verdictOfTestedLines == .held else { return }
         for outcome in single.outcomes { TextPrinter.outcome(outcome, hasLines: true) }
         metrics(single.metrics)
     }
