@@ -11,7 +11,8 @@ extension BasicDebugger {
     }
 
     private func summary(of node: NodeID) -> String {
-        "\(node) \(run.simulation.status(of: node).word)" + Tested.Dialect.summary(of: node, in: run)
+        let state: String? = run.unlessTrapping { Tested.Dialect.summary(of: node, in: run) }
+        return "\(node) \(run.simulation.status(of: node).word)" + (state ?? ", reading its facts traps")
     }
 
     /// The complete state of a node; `nil` for an unknown one.

@@ -5,10 +5,10 @@ extension Scenario {
     /// In some seeds, lets clients write long or empty values, or retry, where their workload leaves that open.
     package mutating func randomizeClients(within contract: ClientContract, seed: UInt64) {
         let chooser: SeededChooser = SeededChooser(seed: seed)
-        // Lengths just beyond common buffers and one-byte prefixes, and the limit itself.
+        // Lengths just beyond common buffers and one-byte prefixes, and most often the limit, which is beyond them all.
         let longest: Int = min(contract.longestValue, 8_192)
-        let size: Int = chooser.one(of: [80, 300, 1_100].filter { $0 < longest } + [longest], "long value")
-        let writesLong: Bool = chooser.chance(15, "long values") && size > 0 && !limitsBytes
+        let size: Int = chooser.one(of: [80, 300, 1_100].filter { $0 < longest } + [longest, longest], "long value")
+        let writesLong: Bool = chooser.chance(20, "long values") && size > 0 && !limitsBytes
         let writesEmpty: Bool = chooser.chance(15, "empty values") && contract.allowsEmptyValues
         let retries: Bool = chooser.chance(50, "retries") && contract.retries != .never
         for (index, workload) in workloads.enumerated() where workload.kind == .kv || workload.kind == .own {

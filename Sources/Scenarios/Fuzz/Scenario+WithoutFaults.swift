@@ -7,6 +7,11 @@ extension Scenario {
         var scenario = self
         let kinds: [FaultKind] = kinds.flatMap { $0.members }
         scenario.network.conditions.remove(kinds, isPermanent: true)
+        scenario.network.rules = network.rules.compactMap { rule in
+            var rule: LinkRule = rule
+            rule.conditions.remove(kinds, isPermanent: true)
+            return rule.conditions.isEmpty ? nil : rule
+        }
         if kinds.contains(.delays) { scenario.network.schedule = nil }
         scenario.timeline = timeline.compactMap { statement in
             switch statement {

@@ -2,6 +2,17 @@
 // names its callbacks by conformances. Each `observes…` requirement has an available witness only if the conformance
 // and the method are both present or both absent.
 
+// MARK: - The checker's name
+
+extension Checker {
+    public static var isAttached: Bool { true }
+}
+
+extension Checker where Machine: Subject, Machine.PropertyChecker == NoChecker<Machine> {
+    @available(*, unavailable, message: "nothing calls this checker: name it PropertyChecker, inside its subject")
+    public static var isAttached: Bool { false }
+}
+
 // MARK: - Outputs
 
 /// A checker that observes the outputs that leave the nodes, which is all that many checkers need, with

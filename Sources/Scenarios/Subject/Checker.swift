@@ -147,6 +147,8 @@ public protocol Checker: Observer {
         _ effects: borrowing Outbox<Effect<Machine>>, at node: NodeID, in simulation: borrowing Simulation<Machine>
     ) -> TwinDidStepResult
 
+    /// Unavailable if the machine is a subject that has no checker; do not implement it.
+    static var isAttached: Bool { get }
     /// Whether the checker conforms to ``OutputChecker``; do not implement it.
     static var observesOutputs: Bool { get }
     /// Whether the checker conforms to ``StepChecker``; do not implement it.

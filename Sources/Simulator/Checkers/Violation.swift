@@ -65,8 +65,10 @@ public struct Violation: Equatable, Sendable {
         _ property: Property, _ text: String, evidence: [Evidence], file: StaticString = #fileID, line: UInt = #line
     ) {
         self.property = property
-        self.text = text
-        self.evidence = evidence
+        self.text = text.withPaddingCounted
+        self.evidence = evidence.map {
+            Evidence(event: $0.event, time: $0.time, node: $0.node, $0.text.withPaddingCounted)
+        }
         self.site = Site(file: Bytes(stringLiteral: file), line: line)
     }
 
@@ -80,6 +82,28 @@ public struct Violation: Equatable, Sendable {
     /// Compares the property, the text and the evidence.
     public static func == (left: Violation, right: Violation) -> Bool {
         left.property == right.property && left.text == right.text && left.evidence == right.evidence
+    }
+}
+
+extension String {
+    /// Replaces the dots that pad a long value by their number, so that values of different lengths look different.
+    fileprivate var withPaddingCounted: String {
+        var bytes: [UInt8] = []
+        var dots: Int = 0
+        func endDots() {
+            bytes += dots < 32 ? [UInt8](repeating: UInt8(ascii: "."), count: dots) : Array("<\(dots) dots>".utf8)
+            dots = 0
+        }
+        for byte in utf8 {
+            if byte == UInt8(ascii: ".") {
+                dots += 1
+            } else {
+                if dots > 0 { endDots() }
+                bytes.append(byte)
+            }
+        }
+        endDots()
+        return String(decoding: bytes, as: UTF8.self)
     }
 }
 

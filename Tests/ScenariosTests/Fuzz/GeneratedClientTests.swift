@@ -7,12 +7,14 @@ import Testing
 private protocol Behaviour: Sendable {
     static var contract: ClientContract { get }
     static func stored(_ value: Bytes) -> Bytes?
+    static var ignoresUnusualValues: Bool { get }
 }
 
 /// Cuts values at 64 bytes, and takes an empty one for none.
 private protocol Sloppy: Behaviour {}
 
 extension Sloppy {
+    static var ignoresUnusualValues: Bool { false }
     static func stored(_ value: Bytes) -> Bytes? { value.isEmpty ? nil : Bytes(Array(value.slice.prefix(64))) }
 }
 
@@ -22,6 +24,11 @@ private enum StatesLimits: Sloppy {
     static var contract: ClientContract {
         ClientContract(longestValue: 64, allowsEmptyValues: false, retries: .byRequestID)
     }
+}
+
+private enum Fussy: Sloppy {
+    static var contract: ClientContract { ClientContract() }
+    static var ignoresUnusualValues: Bool { true }
 }
 
 /// A store in the memory of a single node.
@@ -39,6 +46,9 @@ private struct Store<Kind: Behaviour>: StateMachine, Subject {
 
     mutating func step(_ input: consuming Input<Self>, at now: Instant, into outbox: inout Effects) {
         guard case .command(let request) = input else { return }
+        if Kind.ignoresUnusualValues, case .put(_, let value) = request.operation, Kind.stored(value) != value {
+            return
+        }
         var result: KeyValueStore.Result?
         if case .get(let key) = request.operation { result = .value(values[key]) }
         if case .put(let key, let value) = request.operation { (values[key], result) = (Kind.stored(value), .done) }
@@ -71,6 +81,31 @@ struct GeneratedClientTests {
         #expect(try Store<CutsValues>.isBroken())
         #expect(try Store<DropsEmptyValues>.isBroken())
         #expect(try !Store<StatesLimits>.isBroken())
+    }
+
+    @Test(
+        "A store that never answers such a write has not recovered",
+        arguments: [("", Verdict.held), ("values 300B", .broken), ("empty-values 30%", .broken)])
+    func unanswered(values: String, expected: Verdict) throws {
+        let text =
+            "scenario \"t\"\nformat 2\nduration 1s\ncluster\n nodes 1\n run store\nworkload kv \(values)\n"
+            + "expect\n always cluster-recovers"
+        var run = BasicRun<Store<Fussy>>(
+            try Scenario.parse(Array(text.utf8), knowing: Store<Fussy>.vocabulary), seed: 1)
+        while !run.advance() {}
+        #expect(run.report.verdict == expected)
+    }
+
+    @Test("A violation gives the length of a long value's padding")
+    func padding() {
+        let text = "v0.1" + String(repeating: ".", count: 296) + " is not v0.2..."
+        #expect(Violation(Property("p", "q"), text, evidence: []).text == "v0.1<296 dots> is not v0.2...")
+    }
+
+    @Test("Leaving out a kind of fault also covers the rules of the network")
+    func networkRules() throws {
+        let text = "scenario \"t\"\nformat 2\ncluster\n nodes 3\n run raft\nnetwork\n duplicate 50% of raft.vote\n"
+        #expect(try !Scenario.parse(Array(text.utf8)).without([.duplication]).description.contains("duplicate"))
     }
 
     @Test("They retry only if the subject says that it is safe")

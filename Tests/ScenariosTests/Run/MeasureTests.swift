@@ -74,6 +74,27 @@ struct MeasureTests {
         #expect(try verdictAndReasons(scenario + "expect max convergence time < 1s") == "held")
     }
 
+    @Test(
+        "No bound holds for a write that does not cross a partition",
+        arguments: [
+            ("workload gossip rate 50/s keys 2\n", "", "3s", "broken"),
+            ("", "at 2s set \"a\" = \"1\" on n1\n at 3s crash n3..n4 for 2s", "3s", "broken"),
+            ("", "at 2s set \"a\" = \"1\" on n1\n at 3s crash all", "3s", "broken"),
+            ("workload gossip rate 5/s\n", "", "60s", "unknown"),
+        ])
+    func split(workload: String, events: String, bound: String, expected: String) throws {
+        let scenario =
+            "duration 12s\ncluster nodes 4 run gossip\n\(workload)"
+            + "timeline\n at 1s partition {n1, n2} | rest\n \(events)\nexpect max convergence time < \(bound)"
+        #expect(try verdictAndReasons(scenario).hasPrefix(expected))
+    }
+
+    @Test("A bound on the latency does not hold while no node is up")
+    func allDown() throws {
+        let scenario = "duration 6s\ncluster nodes 3 run raft\nworkload kv\ntimeline at 3s crash all\n"
+        #expect(try verdictAndReasons(scenario + "expect max commit latency < 1s").hasPrefix("unknown"))
+    }
+
     @Test("The recovery phase changes no measure")
     func recovery() throws {
         let scenario = Self.gossip + "timeline at 1s partition halves\nmeasure\n time until converged\n messages\n"
@@ -87,7 +108,7 @@ struct MeasureTests {
         arguments: ["progress", "clients get answers"],
         [
             ("", "", "held"), ("", "at 3s crash n1..n2", "broken"),
-            ("until 2s", "at 3s crash n1..n2", "unknown"),
+            ("until 2s", "at 3s crash n1..n2", "unknown"), ("", "at 5.5s crash n1..n2", "unknown"),
         ])
     func end(condition: String, row: (clients: String, fault: String, expected: String)) throws {
         let scenario =

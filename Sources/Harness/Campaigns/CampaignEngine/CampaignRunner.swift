@@ -152,7 +152,8 @@ package enum CampaignRunner {
             again.scenario = branch.scenario
             guard let report = finish(again, name, shouldStop) else { return result.isCutShort = true }
             didFinish()
-            guard report.digest != branch.report.digest || report.verdict != branch.report.verdict else { continue }
+            let isSame: Bool = report.verdictOfTestedLines == branch.report.verdictOfTestedLines
+            guard report.digest != branch.report.digest || !isSame else { continue }
             let hint = again.scenario.kind.nondeterminismHint.map { "; \($0)" } ?? ""
             let text = name.during { difference(again) } ?? "two further runs are equal: the difference is intermittent"
             result.difference = text + hint

@@ -20,6 +20,9 @@ extension FinishedSearch {
         for (index, end) in ends.enumerated() {
             guard index % 1_024 != 0 || shouldContinue() else { return result.unknownReasons.append(Self.stopped) }
             let count = end.states.count { evaluator.isSatisfied(in: $0) }
+            if let state = evaluator.trappedState {
+                return addCounterexample(space.path(to: state), to: [line], in: &result)
+            }
             guard count < end.states.count else { continue }
             if end.isCut {
                 doubt = doubt ?? "it is false where the bound on timeouts cuts a run short"

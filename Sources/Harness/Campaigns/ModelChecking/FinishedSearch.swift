@@ -51,6 +51,9 @@ struct FinishedSearch<Tested: Subject> {
                 witnesses.append(state)
                 lines.append(line)
             }
+            if let state = evaluator.trappedState {
+                return addCounterexample(space.path(to: state), to: [line], in: &result)
+            }
             if lines.last != line { result.unknownReasons.append("\(line): no state within these bounds satisfies it") }
         }
         guard !lines.isEmpty || plan.sometimes.isEmpty && plan.eventual.isEmpty else { return }
@@ -95,15 +98,22 @@ struct StateEvaluator<Tested: Subject> {
     let claim: Scenario.Claim
     private var keys = WordTable()
     private var results: [Bool] = []
+    /// The state in which the code under test has trapped; no further state is evaluated.
+    private(set) var trappedState: Int?
 
     init(model: SubjectModel<Tested>, space: StateSpace, claim: Scenario.Claim) {
         (self.model, self.space, self.claim) = (model, space, claim)
     }
 
     mutating func isSatisfied(in state: Int) -> Bool {
+        guard trappedState == nil else { return false }
         let key = Array(space.visited.lists[state].prefix(space.monitorIndex + 1))
         let (number, isNew) = keys.insert(key.span)
-        if isNew { results.append(model.run(in: state, of: space).satisfies(claim)) }
+        if isNew {
+            let result: Bool? = model.run(in: state, of: space).satisfies(claim)
+            if result == nil { trappedState = state }
+            results.append(result ?? false)
+        }
         return results[number]
     }
 }

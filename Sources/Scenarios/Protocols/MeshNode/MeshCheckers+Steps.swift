@@ -56,7 +56,8 @@ extension MeshCheckers {
             switch effect {
             case .persist(.gossip(let record), _):
                 gossip.wrote(record, context)
-                if case .put(let entry) = record { follow(entry, at: context.time) }
+                guard case .put(let entry) = record else { return }
+                follow(entry, storedAt: index, at: context.time)
             case .output(.swim(let output)): handle(output, context, simulation, &recorder)
             case .output(.heartbeat(let output)):
                 // With both detectors, SWIM's view is the node's, as on a real node.

@@ -135,6 +135,7 @@ extension MeshCheckers {
         let hash = simulation[node].gossip?.stateHash ?? 0
         views[simulation.nodeTable.index(of: node)] = NodeView(gossipHash: hash, isUp: true)
         stateHashes.add(hash)
+        resumeWrites(missedAt: simulation.nodeTable.index(of: node), at: simulation.now)
         if let node = simulation[node].raft { etcdTrace?.started(node, at: simulation.now) }
     }
 

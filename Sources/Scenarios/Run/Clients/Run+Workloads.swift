@@ -98,7 +98,11 @@ extension BasicRun {
             if workloads[index].proposes { recorder.proposals.lastSkipped = simulation.now }
             return
         }
-        guard let node = node(for: index, bits(index, 1)) else { return }
+        guard let node = node(for: index, bits(index, 1)) else {
+            // A request that finds no node is no success either.
+            if workloads[index].awaitsAnswers { clients.outage.didRequest(isWrite: operation(index) != .get, at: now) }
+            return
+        }
         workloads[index].all.begun += 1
         workloads[index].steady.begun += steady
         beginOperation(index, client, node)

@@ -77,7 +77,7 @@ extension BasicRun {
         return sampled(samples.withoutOpen(upTo: bound), statistic).map { FixedPoint(whole: $0) }
     }
 
-    /// Returns why an upper bound on the clients' latency says nothing, because the store has stopped serving them.
+    /// Returns why an upper bound on a time says nothing: its worst case is unfinished, or clients are not served.
     func outageReason(against claim: Scenario.Claim) -> String? {
         let comparison: Scenario.Comparison
         var mustHold = true
@@ -87,9 +87,13 @@ extension BasicRun {
         case _: return nil
         }
         let bound = comparison.bound.units.highest
-        guard case .named("commit latency", let statistic, _) = comparison.metric, statistic != .min,
-            comparison.relation.holds(Int64.max, bound) != mustHold,
-            let outage = clients.outage.description(exceeding: Interval(nanoseconds: bound))
+        guard case .named(let name, let statistic, _) = comparison.metric, statistic != .min,
+            comparison.relation.holds(Int64.max, bound) != mustHold
+        else { return nil }
+        if statistic == .max, let length = unfinishedInterval(of: comparison.metric), length > ClientOutage.minimum {
+            return "its longest interval had not ended after \(Amount.text(length)), when the run did"
+        }
+        guard name == "commit latency", let outage = clients.outage.description(exceeding: Interval(nanoseconds: bound))
         else { return nil }
         return "\(outage), and the metric lacks the requests that waiting clients could not make"
     }

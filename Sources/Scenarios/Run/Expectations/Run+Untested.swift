@@ -36,12 +36,21 @@ extension BasicRun {
         if case .atEnd(let condition) = monitor.expectation.claim { isUnobserved = !hasObserver(for: condition) }
         // A failure is no evidence either if it depends on a random choice of nodes.
         if case .broken = monitor.result, !isUnobserved, monitor.expectation.claim.uncountableTarget == nil { return }
-        guard let untestedReason = untestedReason(for: monitor) else { return }
+        guard let untestedReason = untestedReason(for: monitor) ?? lateFaultReason(for: monitor) else { return }
         expectations[index].result = .unknown(untestedReason.reason)
         expectations[index].untested = UntestedLine(
             location: monitor.expectation.location, text: monitor.expectation.description,
             reason: untestedReason.reason,
             advice: untestedReason.advice, index: index)
+    }
+
+    /// Returns why a client's success says nothing about the end: a fault came after it, too late to break the line.
+    private func lateFaultReason(for monitor: ExpectationMonitor) -> UntestedReason? {
+        guard case .atEnd(let condition) = monitor.expectation.claim, condition.countsFromEvent,
+            monitor.result == .holds, let lastFault, !isTrue(condition, since: lastFault)
+        else { return nil }
+        return UntestedReason(
+            "no request succeeded between the last fault at \(lastFault) and the end", "write a longer \"duration\"")
     }
 
     /// Whether a broken expectation requires something that the scenario never brings about, such as a key that no

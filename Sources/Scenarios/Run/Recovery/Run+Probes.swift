@@ -12,7 +12,13 @@ extension BasicRun {
         if stated.isEmpty, scenario.cluster.protocols.raft { stated = [Scenario.Workload(.propose)] }
         for (index, workload) in stated.enumerated() where workload.command == nil {
             guard workload.kind == .own else {
-                for operation in workload.operations { addProbe(for: operation, of: workload, to: &phase) }
+                for operation in workload.operations {
+                    addProbe(for: operation, of: workload, to: &phase)
+                    guard operation == .put, workload.kind == .kv, workload.emptyValues?.value ?? .zero > .zero else {
+                        continue
+                    }
+                    addProbe(for: operation, of: workload, writesEmpty: true, to: &phase)
+                }
                 continue
             }
             // The same clients continue, because they may hold what others wait for, such as a lock.
@@ -32,18 +38,21 @@ extension BasicRun {
     }
 
     private mutating func addProbe(
-        for operation: Scenario.Operation, of stated: Scenario.Workload, to phase: inout RecoveryPhase
+        for operation: Scenario.Operation, of stated: Scenario.Workload, writesEmpty: Bool = false,
+        to phase: inout RecoveryPhase
     ) {
         var workload = stated
         workload.mix = [Scenario.MixShare(operation, .one)]
         (workload.retry, workload.from, workload.until, workload.only) = (nil, nil, nil, [])
-        // Large values at the pace of a probe could overload a link that the workload itself does not.
-        workload.valueSize = nil
+        // Only a probe that waits for its replies cannot overload a link with large values.
+        if workload.kind != .kv || operation != .put || writesEmpty { workload.valueSize = nil }
+        workload.emptyValues = writesEmpty ? .fixed(.one) : nil
         // An impatient client would take a slow cluster for a stuck one.
         workload.timeout = nil
         let isKnown = phase.probes.contains { probe in
             let other = workloads[probe.workload].workload
             return other.kind == workload.kind && other.mix == workload.mix && other.reads == workload.reads
+                && other.valueSize == workload.valueSize && other.emptyValues == workload.emptyValues
         }
         guard !isKnown, workload.kind != .broadcast || simulation.nodeCount > 1 else { return }
         var probe = RecoveryPhase.Probe(workload: workloads.count)

@@ -36,7 +36,11 @@ extension ControlledRun {
     }
 
     /// Whether the state satisfies a claim that it decides; of an `always` line, only the liveness properties count.
-    package func satisfies(_ claim: Scenario.Claim) -> Bool {
+    ///
+    /// - Returns: `nil` if the code under test traps.
+    package func satisfies(_ claim: Scenario.Claim) -> Bool? { run.unlessTrapping { evaluate(claim) } }
+
+    private func evaluate(_ claim: Scenario.Claim) -> Bool {
         switch claim {
         case .always(let name):
             Tested.Dialect.promises(named: name).filter { Tested.Dialect.needsQuiet($0) }

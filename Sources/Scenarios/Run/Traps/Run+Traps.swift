@@ -40,6 +40,13 @@ extension BasicRun {
         if let trap = trapGuard.trap(in: { change(&self) }) { recover(from: trap, using: earlier) }
     }
 
+    /// Returns what a function reads from the code under test, or `nil` if that traps.
+    func unlessTrapping<Value>(_ read: () -> Value) -> Value? {
+        guard let trapGuard = recorder.trapGuard else { return read() }
+        var value: Value?
+        return trapGuard.call { value = read() } ? value : nil
+    }
+
     /// Returns a copy that has advanced to this event, or as near as it can get and still be inspected.
     private func replayed(upTo event: UInt64, _ trapGuard: TrapGuard) -> Self {
         var distance: UInt64 = 0

@@ -7,6 +7,9 @@ import Synchronization
 /// threads.
 private let signalCount = Atomic<Int>(0)
 
+/// The monotonic time of the first signal, in milliseconds.
+private let firstSignalTime = Atomic<Int>(0)
+
 /// The time at which a thread first noticed a signal.
 private let signalTime = Mutex<ContinuousClock.Instant?>(nil)
 
@@ -24,12 +27,20 @@ package final class StopFlag: Sendable {
 
     package func raise() { state.store(1, ordering: .relaxed) }
 
-    /// Raises the flag on SIGINT or SIGTERM; a second signal terminates the process immediately.
+    /// Raises the flag on SIGINT or SIGTERM; a later signal terminates the process immediately.
+    ///
+    /// Signals within 100 ms count as one, because `timeout` sends one to the process and one to its group.
     package func raiseOnSignals() {
         observesSignals.store(1, ordering: .relaxed)
         _ = signalCount.load(ordering: .relaxed)
+        _ = firstSignalTime.load(ordering: .relaxed)
         Platform.onTerminationSignal { number in
-            if signalCount.add(1, ordering: .relaxed).oldValue > 0 { Interruption.exit(128 + number) }
+            var time: timespec = timespec()
+            unsafe clock_gettime(CLOCK_MONOTONIC, &time)
+            let now: Int = time.tv_sec * 1_000 + time.tv_nsec / 1_000_000 + 1
+            let first: Int = firstSignalTime.compareExchange(expected: 0, desired: now, ordering: .relaxed).original
+            signalCount.add(1, ordering: .relaxed)
+            if first != 0, now - first > 100 { Interruption.exit(128 + number) }
         }
     }
 }

@@ -7,9 +7,10 @@ import Testing
 struct TrapCommandTests {
     /// Runs a command on a scenario with one mistake, in the folder of that scenario.
     private func run(
-        _ command: String, mistake: Int, _ options: [String] = [], input: String? = nil,
+        _ command: String, mistake: Int, _ options: [String] = [], input: String? = nil, lines: String? = nil,
         check: (MeshCommand.Result, _ folder: URL) throws -> Void
     ) throws {
+        let timeline = "timeline\n at 200ms pause n3\n at 300ms resume n3\n at 500ms crash n2\n at 600ms restart n2"
         let text = """
             scenario "t"
             format 2
@@ -18,11 +19,7 @@ struct TrapCommandTests {
               nodes 3
               run brittle
               brittle mistake \(mistake)
-            timeline
-              at 200ms pause n3
-              at 300ms resume n3
-              at 500ms crash n2
-              at 600ms restart n2
+            \(lines ?? timeline)
             """
         try MeshCommand.withFile(text) { path in
             let folder = URL(fileURLWithPath: path).deletingLastPathComponent()
@@ -77,6 +74,23 @@ struct TrapCommandTests {
     func debugger() throws {
         try run("debug", mistake: 0, input: "end\nnodes\n") { result, _ in
             #expect(result.output.contains("Index out of range") && result.output.contains("starts 2"), "\(result)")
+        }
+    }
+
+    @Test(
+        "The debugger survives a trap in the facts, and shows one at the start",
+        arguments: [(6, "reading its facts traps"), (9, "there is no second machine")])
+    func inspection(_ mistake: Int, _ text: String) throws {
+        try run("debug", mistake: mistake, input: mistake == 6 ? "to 1s\nnodes\n" : "nodes\n") { result, _ in
+            #expect(result.status == 0 && result.output.contains(text), "\(result)")
+        }
+    }
+
+    @Test(
+        "A search reports a trap in a condition", arguments: ["at end: all starts <= 2", "sometimes any starts == 3"])
+    func search(_ line: String) throws {
+        try run("explore", mistake: 6, ["--crashes", "1", "--timeouts", "0"], lines: "expect \(line)") { result, _ in
+            #expect(result.status == 1 && result.output.contains("there are no facts"), "\(result)")
         }
     }
 }

@@ -265,7 +265,7 @@ struct Theory {
         guard setting.nodes - 1 > setting.fanout else { return }
         let copies = Double(setting.fanout * Self.pushRounds(setting))
         messages = copies
-        duplicates = copies * Self.deliveryRate(setting) - 1
+        duplicates = max(copies * Self.deliveryRate(setting) - 1, 0)
         loadFormula = "ln N + 4 copies are sent per node, in whole rounds of F"
     }
 

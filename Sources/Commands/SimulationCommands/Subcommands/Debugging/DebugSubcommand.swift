@@ -47,6 +47,8 @@ enum DebugSubcommand {
         var lines = TypedLines()
         let isInteractive = lines.isTerminal
         if isInteractive { Terminal.print("\(path); \"help\" lists the commands") }
+        // Making a machine may have trapped.
+        if debugger.position.isOver { TextPrinter.unlistedViolation(debugger.position.report) }
         while true {
             if isInteractive { Terminal.write("\(session.debugger.position.now)> ", to: .standardOutput) }
             guard let line = try lines.next() else { return .success }

@@ -19,12 +19,17 @@ enum JUnitReport {
         }
         for (option, path) in zip(words, words.dropFirst()) where option == "--junit" && Files.isRegularFile(path) {
             guard (try? String(contentsOfFile: path, encoding: .utf8))?.contains("<testsuite") == true else { continue }
-            let error = "<error message=\"the campaign ended without a result; see its output\" type=\"unknown\"/>"
-            let text = document(
-                counts: "tests=\"1\" failures=\"0\" errors=\"1\" skipped=\"0\" time=\"0\"",
-                [test("mesh fuzz", "every run is made", error)])
-            try Files.replace(path, with: Array(text.utf8))
+            try writeError(to: path)
         }
+    }
+
+    /// Writes the report that remains if the campaign is killed.
+    static func writeError(to path: String) throws {
+        let error = "<error message=\"the campaign ended without a result; see its output\" type=\"unknown\"/>"
+        let text = document(
+            counts: "tests=\"1\" failures=\"0\" errors=\"1\" skipped=\"0\" time=\"0\"",
+            [test("mesh fuzz", "every run is made", error)])
+        try Files.replace(path, with: Array(text.utf8))
     }
 
     static func document(named name: String = "mesh fuzz", counts: String, _ body: [String]) -> String {
