@@ -17,7 +17,14 @@ extension FaultGenerator {
         chooseSources()
         if !sources.isEmpty {
             if draws.chance(30) { addFaultsOfFirstStart() }
-            if nodes.count > 2, allows(.partitions), draws.chance(30) { addRivalry(calm) } else { addFailovers(calm) }
+            let canSplit: Bool = nodes.count > 2 && allows(.partitions)
+            if canSplit, draws.chance(nodes.count > 3 ? 40 : 10) {
+                addSplits(calm)
+            } else if canSplit, draws.chance(35) {
+                addRivalry(calm)
+            } else {
+                addFailovers(calm)
+            }
             if draws.chance(60) { addRepeatedFault(among: calm.survey.entries) }
             let kinds: [Bytes] = calm.patterns(of: .send).filter { $0.isScenarioWord }
             if nodes.count > 1, !kinds.isEmpty, !messageFaults.isEmpty, draws.chance(30) {

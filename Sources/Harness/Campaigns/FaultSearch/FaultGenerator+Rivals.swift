@@ -13,6 +13,9 @@ extension FaultGenerator {
         }
         let apart: Scenario.Links = Scenario.Links(from: sides[0], to: sides[1], isBothWays: true)
         add(Scenario.TimelineEvent(at: 0, .cut(apart), for: window.upperBound))
+        if allows(.kills), allows(.powerFailures), allows(.disks), draws.chance(25) {
+            return addHandovers(between: sides, through: middle)
+        }
         let restarts: Int = allows(.kills) ? draws.one(of: [0, 2, 4, 4]) : 0
         for _ in 0..<restarts { addRestarts(of: middle, calm) }
         var time: Milliseconds = window.lowerBound
@@ -29,6 +32,22 @@ extension FaultGenerator {
                 add(Scenario.TimelineEvent(at: min(time + length, window.upperBound) - 1, .restart(middle)))
             }
             time += length + draws.number(0...timeout)
+        }
+    }
+
+    /// Lets the middle node change sides, and often lose power just then, with all that its stalled disk has not synced.
+    private mutating func addHandovers(between sides: [Scenario.Target], through middle: Scenario.Target) {
+        var time: Milliseconds = window.lowerBound
+        while time + timeout < window.upperBound {
+            let length: Milliseconds = min(draws.magnitude(timeout / 4, timeout * 3), window.upperBound - time)
+            let links: Scenario.Links = .init(from: middle, to: draws.one(of: sides + [.rest]), isBothWays: true)
+            add(Scenario.TimelineEvent(at: time, .cut(links), for: length))
+            if draws.chance(50) {
+                if draws.chance(50) { add(Scenario.TimelineEvent(at: time, .restart(middle))) }
+                add(Scenario.TimelineEvent(at: time, .stallDisk(middle), for: length))
+                add(Scenario.TimelineEvent(at: time + length - 1, .crash(middle, .losingUnsynced), for: 1))
+            }
+            time += length
         }
     }
 
