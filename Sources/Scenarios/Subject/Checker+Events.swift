@@ -1,3 +1,5 @@
+public import Simulator
+
 // Every callback of a checker has a default, so a mistyped one would compile and never be called. A checker therefore
 // names its callbacks by conformances. Each `observes…` requirement has an available witness only if the conformance
 // and the method are both present or both absent.
