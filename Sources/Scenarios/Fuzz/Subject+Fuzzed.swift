@@ -71,7 +71,7 @@ extension Subject {
         let others: [(name: String, operation: KeyValueStore.Operation)] = [
             ("cas", .compareAndSwap(key: "k", expected: nil, value: "v")), ("delete", .delete(key: "k")),
         ]
-        let known = others.filter { command(for: KeyValueStore.Request(id: 0, $0.operation)) != nil }
+        let known = others.filter { accepts($0.operation) }
         return "\n  mix put 30% get \(70 - 15 * known.count)%" + known.map { " \($0.name) 15%" }.joined()
     }
 

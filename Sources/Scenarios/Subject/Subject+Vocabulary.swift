@@ -26,6 +26,14 @@ extension Subject {
         }
         return nil
     }
+
+    /// Whether clients may request an operation; also `true` if asking traps, which their run then reports.
+    static func accepts(_ operation: KeyValueStore.Operation) -> Bool {
+        var isAccepted: Bool = true
+        func ask() { isAccepted = command(for: KeyValueStore.Request(id: 0, operation)) != nil }
+        if let trapGuard = TrapGuard.of(Self.self) { _ = trapGuard.call(ask) } else { ask() }
+        return isAccepted
+    }
 }
 
 extension SubjectDialect {
@@ -46,7 +54,7 @@ extension SubjectDialect {
             return Tested.validationError(of: changed, nodeCount: nodeCount)
         }
         let probes: [KeyValueStore.Operation] = [.get(key: Bytes()), .put(key: "k", value: "v")]
-        custom.isStore = probes.contains { Tested.command(for: KeyValueStore.Request(id: 0, $0)) != nil }
+        custom.isStore = probes.contains { Tested.accepts($0) }
         var vocabulary = Scenario.Vocabulary.standard
         vocabulary.custom = custom
         vocabulary.kinds += Tested.Machine.Message.kinds.map { Bytes("\(name).\($0)") }

@@ -5,6 +5,7 @@ struct BrittleMachine: StateMachine {
     /// The values of the setting `mistake`.
     enum Mistake: Int {
         case step, overflow, restore, making, loop, recursion, facts, description, checker, firstMaking, firstStep
+        case laterFacts, record
     }
 
     struct Message: NetworkMessage, FieldListable {
@@ -22,7 +23,14 @@ struct BrittleMachine: StateMachine {
         func digest(into digest: inout Digest) {}
     }
     typealias Command = UInt64
-    typealias Stable = EveryRecord<UInt64>
+    struct Stable: StableState {
+        var records: [UInt64] = []
+
+        mutating func apply(_ record: consuming UInt64) {
+            precondition(record == 1, "the record is unknown")
+            records.append(record)
+        }
+    }
 
     /// Changing its property begins an access that Swift tracks at run time, and that a trap must end.
     final class Counter: @unchecked Sendable {
@@ -32,6 +40,7 @@ struct BrittleMachine: StateMachine {
     let mistake: Mistake?
     let neighbour: NodeID
     private(set) var hasRestarted = false
+    private(set) var hasPinged = false
 
     mutating func restore(_ stable: Stable) {
         hasRestarted = !stable.records.isEmpty
@@ -45,6 +54,8 @@ struct BrittleMachine: StateMachine {
             outbox.persist(1)
             outbox.setTimer(.ping, at: now + .milliseconds(100))
         case .timer:
+            hasPinged = true
+            if mistake == .record { outbox.persist(2) }
             if hasRestarted {
                 misbehave(&Counter().count)
                 outbox.output(Output(mistake: mistake))
@@ -108,6 +119,7 @@ extension BrittleMachine: Subject {
 
     static func facts(of machine: borrowing BrittleMachine) -> [Fact] {
         if machine.mistake == .facts, machine.hasRestarted { fatalError("there are no facts") }
+        if machine.mistake == .laterFacts, machine.hasPinged { fatalError("the facts are gone") }
         return [Fact("starts", machine.hasRestarted ? 2 : 1)]
     }
 }

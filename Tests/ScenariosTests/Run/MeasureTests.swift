@@ -80,6 +80,9 @@ struct MeasureTests {
             ("workload gossip rate 50/s keys 2\n", "", "3s", "broken"),
             ("", "at 2s set \"a\" = \"1\" on n1\n at 3s crash n3..n4 for 2s", "3s", "broken"),
             ("", "at 2s set \"a\" = \"1\" on n1\n at 3s crash all", "3s", "broken"),
+            ("", "at 2s set \"a\" = \"1\" on n1\n every 1s from 3s crash n3..n4 for 100ms", "3s", "broken"),
+            ("", "at 2s set \"a\" = \"1\" on n1\n every 1s from 3s crash n1..n2 for 100ms", "3s", "broken"),
+            ("", "at 2s set \"a\" = \"1\" on n1\n at 3s crash n1..n2", "3s", "unknown"),
             ("workload gossip rate 5/s\n", "", "60s", "unknown"),
         ])
     func split(workload: String, events: String, bound: String, expected: String) throws {
@@ -93,6 +96,12 @@ struct MeasureTests {
     func allDown() throws {
         let scenario = "duration 6s\ncluster nodes 3 run raft\nworkload kv\ntimeline at 3s crash all\n"
         #expect(try verdictAndReasons(scenario + "expect max commit latency < 1s").hasPrefix("unknown"))
+    }
+
+    @Test("The probes do not overload a slow link with the workload's large values")
+    func slowLink() throws {
+        let scenario = "duration 1s\ncluster nodes 2 run raft\nnetwork bandwidth 64KiB/s\nworkload kv values 128KiB\n"
+        #expect(try verdictAndReasons(scenario + "expect always cluster-recovers") == "held")
     }
 
     @Test("The recovery phase changes no measure")

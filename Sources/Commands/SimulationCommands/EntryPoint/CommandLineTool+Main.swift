@@ -14,8 +14,11 @@ extension CommandLineTool {
     /// Runs the subcommand given on the command line, and exits the process with its status.
     package func main() -> Never {
         HostServer.runIfRequested()
+        let arguments: [String] = Array(CommandLine.arguments.dropFirst())
+        // This precedes all code of a subject, which may crash. A campaign reports a file that it cannot write.
+        if arguments.first == "fuzz" { try? JUnitReport.invalidate(arguments) }
         install()
-        Task { @MainActor in await Self.main(Array(CommandLine.arguments.dropFirst())) }
+        Task { @MainActor in await Self.main(arguments) }
         dispatchMain()
     }
 
@@ -106,7 +109,6 @@ extension CommandLineTool {
         }
         // Nodes and their clients handle signals themselves.
         if ![.cluster, .data, .editorAndShell].contains(subcommand.group) { Interruption.exitOnSignals() }
-        if subcommand.name == FuzzSubcommand.definition.name { try JUnitReport.invalidate(rest) }
         // An abandoned run may still have programs.
         defer { ProcessGroups.killAll() }
         let status = try await subcommand.run(Arguments(rest, subcommand: subcommand))

@@ -20,8 +20,9 @@ package enum AimedSearch: Sendable {
     /// restarts are slow, and a twentieth for the built-in protocols, whose generators know them already.
     package init?(generated scenario: Scenario, seed: UInt64, isCustom: Bool, omitted: [FaultKind], isForced: Bool) {
         let isProgram: Bool = scenario.cluster.custom?.operand.isEmpty == false
-        // Three nodes show most bugs several times sooner than five, and only four can split evenly.
-        let oneIn: UInt64 = !isCustom ? 256 : isProgram ? 16 : scenario.nodes(of: nil).count > 4 ? 8 : 4
+        // Three nodes show most bugs several times sooner than five, and the rare clusters of four split evenly.
+        let nodeCount: Int = scenario.nodes(of: nil).count
+        let oneIn: UInt64 = !isCustom ? 256 : isProgram ? 16 : nodeCount > 4 ? 8 : nodeCount == 4 ? 2 : 4
         guard isForced || SeededChooser(seed: seed).number(below: oneIn, "is aimed") == 0 else { return nil }
         let isByzantine: Bool = scenario.timeline.contains {
             if case .event(let event) = $0, case .lie = event.action { true } else { false }

@@ -3,7 +3,7 @@ import MeshCore
 /// Measures how long each write to the gossip state takes to reach all nodes that are up.
 ///
 /// A newer write stands in for an older one only once it has reached all nodes itself. Otherwise two sides of a
-/// partition would converge by overwriting the same keys.
+/// partition would converge by overwriting the same keys. An interval goes on when a restart makes nodes differ again.
 struct SpreadingWrites: Sendable {
     private struct Write: Sendable {
         var version: Gossip.Version
@@ -14,9 +14,11 @@ struct SpreadingWrites: Sendable {
 
     /// The writes to each key that some node lacks, newest first.
     private var pending: SortedMap<Bytes, [Write]> = SortedMap()
-    /// The newest write to each key that has reached all nodes which were up.
-    private(set) var arrived: SortedMap<Bytes, Gossip.Version> = SortedMap()
+    /// The newest write to each key on which the nodes that were up have agreed, and how long that took.
+    private(set) var settled: SortedMap<Bytes, (version: Gossip.Version, length: Interval)> = SortedMap()
     private var finished: Samples = Samples()
+    /// Whether a node has crashed since the last step; more may follow at the same instant.
+    var hasLostNode: Bool = false
 
     var isEmpty: Bool { pending.count == 0 }
     var keys: [Bytes] { Array(pending.keys) }
@@ -34,12 +36,25 @@ struct SpreadingWrites: Sendable {
         pending[entry.key, default: []][position].hasReached[index] = true
     }
 
-    /// Ends the newest write to a key that has reached enough nodes, and all older ones.
-    mutating func finish(_ key: Bytes, at now: Instant, isEnough: (_ hasReached: [Bool]) -> Bool) {
-        guard let position = pending[key]?.firstIndex(where: { isEnough($0.hasReached) }) else { return }
-        var writes: [Write] = pending[key] ?? []
-        for write in writes[position...] { finished.add(now - write.start) }
-        arrived[key] = max(writes[position].version, arrived[key] ?? writes[position].version)
+    /// Ends the newest write to a key that has reached all nodes which are up, and all older ones.
+    ///
+    /// - Parameter isUnanimous: Whether those nodes agree, which ends every write. One that none of them has seen was
+    ///   lost, and has no sample.
+    mutating func finish(_ key: Bytes, at now: Instant, isUnanimous: Bool, isUp: (_ index: Int) -> Bool) {
+        func hasArrived(_ write: Write) -> Bool {
+            isUnanimous || write.hasReached.indices.allSatisfy { !isUp($0) || write.hasReached[$0] }
+        }
+        guard var writes = pending[key], let position = writes.firstIndex(where: hasArrived) else { return }
+        let ended: ArraySlice<Write> = writes[position...]
+        for write in ended.drop(while: { write in
+            !write.hasReached.indices.contains { isUp($0) && write.hasReached[$0] }
+        }) {
+            finished.add(now - write.start)
+        }
+        let newest: Write = writes[position]
+        if settled[key].map({ $0.version <= newest.version }) ?? true {
+            settled[key] = (newest.version, now - newest.start)
+        }
         writes.removeSubrange(position...)
         pending[key] = writes.isEmpty ? nil : writes
     }
@@ -60,29 +75,25 @@ extension MeshCheckers {
         finishWrites(to: entry.key, at: now)
     }
 
-    /// Starts another interval for each write that the node at an index, which has just started, has missed.
-    mutating func resumeWrites(missedAt index: Int, at now: Instant) {
+    /// After the start of a node, continues the interval of each write that only some of the nodes have.
+    mutating func resumeWrites(at now: Instant) {
         guard !stateHashes.isUnanimous else { return finishWrites(at: now) }
-        let arrived: SortedMap<Bytes, Gossip.Version> = spreadingWrites.arrived
-        for (key, version) in zip(arrived.keys, arrived.values) where !gossip.holds(version, of: key, at: index) {
-            let hasReached: [Bool] = views.indices.map { gossip.holds(version, of: key, at: $0) }
-            // A write that no node has any longer is lost rather than late.
-            guard hasReached.contains(true) else { continue }
-            spreadingWrites.begin(version, of: key, at: now, hasReached: hasReached)
+        let settled: SortedMap<Bytes, (version: Gossip.Version, length: Interval)> = spreadingWrites.settled
+        for (key, write) in zip(settled.keys, settled.values) {
+            let hasReached: [Bool] = views.indices.map { gossip.holds(write.version, of: key, at: $0) }
+            let holders: Int = views.indices.count { views[$0].isUp && hasReached[$0] }
+            guard holders > 0, holders < views.count(where: { $0.isUp }) else { continue }
+            spreadingWrites.begin(write.version, of: key, at: now - write.length, hasReached: hasReached)
         }
     }
 
     /// Ends the writes to any key that have arrived.
     mutating func finishWrites(at now: Instant) {
+        spreadingWrites.hasLostNode = false
         for key in spreadingWrites.keys { finishWrites(to: key, at: now) }
     }
 
     private mutating func finishWrites(to key: Bytes, at now: Instant) {
-        guard views.contains(where: { $0.isUp }) else { return }
-        // Nodes also agree if a write was lost, got a new version, or was a deletion that they have compacted.
-        let isUnanimous: Bool = stateHashes.isUnanimous
-        spreadingWrites.finish(key, at: now) { [views] hasReached in
-            isUnanimous || views.indices.allSatisfy { !views[$0].isUp || hasReached[$0] }
-        }
+        spreadingWrites.finish(key, at: now, isUnanimous: stateHashes.isUnanimous) { [views] in views[$0].isUp }
     }
 }

@@ -76,7 +76,9 @@ extension MeshCheckers {
             case .persist, .output, .send, .setTimer, .cancelTimer: break
             }
         }
-        if !spreadingWrites.isEmpty, stateHashes.isUnanimous { finishWrites(at: context.time) }
+        if !spreadingWrites.isEmpty, stateHashes.isUnanimous || spreadingWrites.hasLostNode {
+            finishWrites(at: context.time)
+        }
     }
 
     /// Checks an effect that leaves a node.

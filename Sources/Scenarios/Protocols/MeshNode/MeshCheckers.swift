@@ -135,7 +135,7 @@ extension MeshCheckers {
         let hash = simulation[node].gossip?.stateHash ?? 0
         views[simulation.nodeTable.index(of: node)] = NodeView(gossipHash: hash, isUp: true)
         stateHashes.add(hash)
-        resumeWrites(missedAt: simulation.nodeTable.index(of: node), at: simulation.now)
+        resumeWrites(at: simulation.now)
         if let node = simulation[node].raft { etcdTrace?.started(node, at: simulation.now) }
     }
 
@@ -143,7 +143,7 @@ extension MeshCheckers {
         let index = simulation.nodeTable.index(of: node)
         views[index].isUp = false
         stateHashes.remove(views[index].gossipHash)
-        finishWrites(at: simulation.now)
+        spreadingWrites.hasLostNode = true
         broadcast.crashed(node, at: simulation.now)
         exactlyOnce?.crashed(at: simulation.now)
         raft.crashed(node, wiped: isWiped, simulation.stable(of: node).raft)

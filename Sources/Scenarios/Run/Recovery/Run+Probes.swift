@@ -44,8 +44,11 @@ extension BasicRun {
         var workload = stated
         workload.mix = [Scenario.MixShare(operation, .one)]
         (workload.retry, workload.from, workload.until, workload.only) = (nil, nil, nil, [])
-        // Only a probe that waits for its replies cannot overload a link with large values.
-        if workload.kind != .kv || operation != .put || writesEmpty { workload.valueSize = nil }
+        // Large values at the pace of a probe could overload a link or a disk that the workload itself does not.
+        let isShort: Bool = workload.valueSize?.value.bytes ?? 0 <= Scenario.longestGeneratedValue
+        if workload.kind != .kv || operation != .put || writesEmpty || !isShort || scenario.limitsBytes {
+            workload.valueSize = nil
+        }
         workload.emptyValues = writesEmpty ? .fixed(.one) : nil
         // An impatient client would take a slow cluster for a stuck one.
         workload.timeout = nil

@@ -37,7 +37,7 @@ package struct ControlledRun<Tested: Subject>: Sendable {
         var scenario = scenario
         scenario.steps = []
         run = BasicRun(scenario, seed: seed)
-        run.simulation.run(until: .zero + Scenario.Step.interval)
+        run.guarded { $0.simulation.run(until: .zero + Scenario.Step.interval) }
         run.simulation.rewindClocks(by: Scenario.Step.interval)
         run.observers.checkForViolations()
         run.observers.activity = []
@@ -71,6 +71,11 @@ package struct ControlledRun<Tested: Subject>: Sendable {
         fork.run.clients = state.clients.tracker
         if !run.workloads.isEmpty { fork.run.workloads[0].operationCount = state.clients.operationCount }
         return fork
+    }
+
+    /// Whether the durable state of a node will trap at one of its pending writes.
+    package func hasTrappingWrite(at node: NodeID) -> Bool {
+        run.recorder.trapGuard?.call { _ = run.simulation.state(of: node) } == false
     }
 
     /// Whether an output has left a node in one of the steps.

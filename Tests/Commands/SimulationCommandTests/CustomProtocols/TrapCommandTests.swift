@@ -79,9 +79,9 @@ struct TrapCommandTests {
 
     @Test(
         "The debugger survives a trap in the facts, and shows one at the start",
-        arguments: [(6, "reading its facts traps"), (9, "there is no second machine")])
+        arguments: [(11, "reading its facts traps"), (9, "there is no second machine")])
     func inspection(_ mistake: Int, _ text: String) throws {
-        try run("debug", mistake: mistake, input: mistake == 6 ? "to 1s\nnodes\n" : "nodes\n") { result, _ in
+        try run("debug", mistake: mistake, input: mistake == 11 ? "to 150ms\nnodes\n" : "nodes\n") { result, _ in
             #expect(result.status == 0 && result.output.contains(text), "\(result)")
         }
     }
@@ -91,6 +91,14 @@ struct TrapCommandTests {
     func search(_ line: String) throws {
         try run("explore", mistake: 6, ["--crashes", "1", "--timeouts", "0"], lines: "expect \(line)") { result, _ in
             #expect(result.status == 1 && result.output.contains("there are no facts"), "\(result)")
+        }
+    }
+
+    @Test("A search reports a trap in a write that is not durable yet")
+    func pendingWrite() throws {
+        let bounds = ["--crashes", "0", "--timeouts", "1"]
+        try run("explore", mistake: 12, bounds, lines: "expect always brittle-safety") { result, _ in
+            #expect(result.status == 1 && result.output.contains("the record is unknown"), "\(result)")
         }
     }
 }

@@ -105,7 +105,9 @@ struct FuzzUnknownTests {
     @Test("Unknown runs pass only within the share, in one process, a merge and a replay")
     func share() throws {
         try Self.inWorkspace { workspace in
-            try workspace.write("some.mesh", Self.idle.replacing("at 0s", with: "at 0s..400ms"))
+            // Clients that went on during the outage would make every run unknown.
+            let brief = Self.idle.replacing("20/s", with: "20/s  until 500ms")
+            try workspace.write("some.mesh", brief.replacing("at 0s", with: "at 0s..400ms"))
             let line = "some.mesh --seeds 1..12 --explore once"
             for shard in 1...2 { _ = try workspace.fuzz("\(line) --shard \(shard)/2 --out p\(shard)") }
             for line in [line, "merge p1 p2"] {

@@ -154,8 +154,12 @@ struct SubjectModel<Tested: Subject>: Model {
     }
 
     /// The write that an instant disk completes as part of a move; a node that never stops writing takes many moves.
+    ///
+    /// Any disk completes a write that traps, because a state includes the effects of its pending writes.
     private func automaticStep(at node: NodeID, after count: Int, in run: Run) -> Scenario.Step? {
-        guard hasInstantDisks, count <= 16, run.simulation.isWriting(node) else { return nil }
+        guard run.simulation.isWriting(node), hasInstantDisks && count <= 16 || run.hasTrappingWrite(at: node) else {
+            return nil
+        }
         return Scenario.Step(.sync, at: node)
     }
 

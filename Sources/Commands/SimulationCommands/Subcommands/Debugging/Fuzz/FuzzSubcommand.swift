@@ -139,7 +139,7 @@ enum FuzzSubcommand {
 
     private static func search(_ options: FuzzOptions) throws -> ExitStatus {
         var campaign = try Campaign(options.campaign)
-        if let path = options.junit, !Files.exists(path) { try JUnitReport.writeError(to: path) }
+        if let path = options.junit { try JUnitReport.writeError(to: path) }
         var outcome = try campaign.run { FuzzPrinter.failure($0, options) }
         outcome.checkMarks(options.knownMarks, of: options.marks)
         FuzzPrinter.summary(outcome, isJSON: options.isJSON)

@@ -13,7 +13,7 @@ enum JUnitReport {
     ///
     /// It takes the unparsed words, because they may be what is wrong.
     static func invalidate(_ words: [String]) throws {
-        guard !words.contains("--effective") else { return }
+        guard !words.contains(where: ["--effective", "--help", "-h"].contains) else { return }
         let words = words.flatMap {
             $0.hasPrefix("--junit=") ? ["--junit", String($0.trimmingPrefix("--junit="))] : [$0]
         }
