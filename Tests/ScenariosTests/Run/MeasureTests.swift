@@ -162,4 +162,12 @@ struct MeasureTests {
         sweep.add(run.report)
         #expect(run.report.verdict == expected && sweep.verdict(isComplete: false) == expected)
     }
+
+    @Test("A line without effect leaves a verdict open only if no other seed could give it one")
+    func otherSeeds() throws {
+        let lines =
+            "duration 2s\ncluster nodes 3 run raft\ntimeline at 1s resume n1\nexpect always raft-election-safety"
+        #expect(try finishedRun("seeds 1..20\n" + lines).report.verdict == .held)
+        #expect(try finishedRun("seed 1\n" + lines).report.verdict == .unknown)
+    }
 }

@@ -46,7 +46,11 @@ func answer(to input: [UInt8]) -> String {
             var run = Run(cell.scenario, seed: seed)
             while !run.advance() {}
             let report = run.report
-            lines += "seed \(seed) \(report.verdict.text) \(report.digest) \(report.events)\n"
+            // Like `mesh replay --json`, this counts the run among others, which may test what it did not.
+            var sweep: Sweep = Sweep(cell.scenario)
+            sweep.add(report)
+            let verdict: Verdict = sweep.brokenCount > 0 ? .broken : sweep.heldCount > 0 ? .held : .unknown
+            lines += "seed \(seed) \(verdict.text) \(report.digest) \(report.events)\n"
         }
     }
     return lines

@@ -35,7 +35,7 @@ extension FaultGenerator {
         }
     }
 
-    /// Lets the middle node change sides, and often lose power just then, with all that its stalled disk has not synced.
+    /// Lets the middle node change sides, and often lose power just then, while its disk is stalled.
     private mutating func addHandovers(between sides: [Scenario.Target], through middle: Scenario.Target) {
         var time: Milliseconds = window.lowerBound
         while time + timeout < window.upperBound {

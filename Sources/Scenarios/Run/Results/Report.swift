@@ -319,7 +319,7 @@ extension BasicRun {
         if verdict == .broken, recorder.isViolated, areFailuresExpected(outcomes) { verdict = .held }
         let otherViolations = violations.filter { !recorder.requiredProperties.contains($0.property) }
         return Report(
-            seed: seed, verdictOfTestedLines: verdict, plannedRuns: scenario.plannedRuns, outcomes: outcomes,
+            seed: seed, verdictOfTestedLines: verdict, plannedRuns: plannedRuns, outcomes: outcomes,
             violation: firstViolation(outcomes),
             otherViolations: otherViolations, digest: simulation.digest, events: simulation.eventCount,
             end: simulation.now,
