@@ -66,7 +66,7 @@ struct PlaygroundTests {
         let replayed = try Self.replay(playground.source, seed: seed)
         #expect(playground.run.report.digest == replayed.digest)
         #expect(playground.run.report.events == replayed.events && playground.run.report.end == replayed.end)
-        #expect(playground.run.report.verdict == replayed.verdict)
+        #expect(playground.run.report.checkedVerdict == replayed.checkedVerdict)
         let untouched = try Self.replay(Array(Self.text.utf8), seed: seed)
         #expect(replayed.digest != untouched.digest)
     }
