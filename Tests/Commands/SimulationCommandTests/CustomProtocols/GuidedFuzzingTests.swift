@@ -44,7 +44,7 @@ final class GuidedFuzzingTests {
 
         let damaged = try #require(kept.first)
         try Data("nonsense".utf8).write(to: folder.appendingPathComponent("c1/\(damaged)"))
-        let next = try fuzz("--seeds 301+10 --corpus c1")
+        let next = try fuzz("--seeds 301+60 --corpus c1")
         #expect(next.status == 0 && next.output.contains("regressions: \(kept.count - 1) runs"), "\(next.output)")
         #expect(next.error.contains("has errors and is skipped"))
     }
