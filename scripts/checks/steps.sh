@@ -93,6 +93,9 @@ step_format() {
     scripts/lint && scripts/linters/self-test
 }
 
+# Programs may take random numbers from the date, and a seed must give the same run on every day.
+export MESH_DATE=2020-09-13T12:26:40Z
+
 # Multiplies the size of the campaigns.
 scale=1
 
@@ -163,8 +166,8 @@ run_on_real_machine() { run_node_tests "($1).*($real_machine_tests)"; }
 
 # Runs the other tests of nodes on a virtual host, where no load makes a timer expire. MESH_TEST_SEEDS=1..20 tries more schedules.
 run_on_virtual_time() {
-    # Seeded tests compute without a system call, the longest for about 10 s on a slow processor.
-    local host=(.build/release/mesh run --seed "${MESH_TEST_SEEDS:-1}" --spin-limit 300s --)
+    # Seeded tests compute for seconds in the thread pool of the nodes, which must not miss their timers for that.
+    local host=(.build/release/mesh run --seed "${MESH_TEST_SEEDS:-1}" --count off --)
     run_node_tests "$1" --skip "$real_machine_tests"
 }
 

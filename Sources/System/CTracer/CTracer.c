@@ -5,6 +5,7 @@
 #include <cpuid.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <sched.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdlib.h>
@@ -38,6 +39,33 @@ long mesh_spawn_self(const char *argument, long socket) {
     int error = posix_spawn(&child, "/proc/self/exe", &actions, &attributes, arguments, environ);
     posix_spawnattr_destroy(&attributes);
     posix_spawn_file_actions_destroy(&actions);
+    return error ? -error : child;
+}
+
+long mesh_spawn_within(long process, long arguments, long variables, long streams) {
+    sigset_t all, none, before;
+    sigfillset(&all);
+    sigemptyset(&none);
+    // The child shares this memory, so no handler of mesh may run in it.
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    volatile int error = 0;
+    pid_t child = vfork();
+    if (child == 0) {
+        for (int number = 1; number < NSIG; number++) signal(number, SIG_DFL);
+        for (int index = 0; index < 3; index++) dup2(((long *)streams)[index], index);
+        setpgid(0, 0);
+        // Root may have made the namespaces without one of users.
+        int spaces = CLONE_NEWNS | CLONE_NEWNET;
+        if (setns(process, spaces | CLONE_NEWUSER) == 0 || setns(process, spaces) == 0) {
+            sigprocmask(SIG_SETMASK, &none, NULL);
+            execve(*(char **)arguments, (char **)arguments, (char **)variables);
+        }
+        error = errno;
+        _exit(127);
+    }
+    if (child < 0) error = errno;
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    if (child > 0 && error) waitpid(child, NULL, 0);
     return error ? -error : child;
 }
 
@@ -99,6 +127,7 @@ enum { not_implemented = -38 };
 
 long mesh_system_call(long number, long a, long b, long c, long d, long e, long f) { return not_implemented; }
 long mesh_spawn_self(const char *argument, long socket) { return not_implemented; }
+long mesh_spawn_within(long process, long arguments, long variables, long streams) { return not_implemented; }
 void mesh_await_at_exit(long child, long socket) {}
 long mesh_send_descriptor(long socket, long descriptor) { return not_implemented; }
 long mesh_receive_descriptor(long socket) { return not_implemented; }

@@ -9,6 +9,7 @@ import re
 import subprocess
 import tempfile
 import time
+from unittest import mock
 
 from programs import probes
 from support import HERE, IS_LONG, MESH, MeshTest, sample
@@ -141,16 +142,16 @@ class GeneratedMachineTests(MeshTest):
                 self.assertTrue(all(own.network.prefixlen for own in found))
                 self.assertTrue(all(other.ip in own.network for own in found for other in found))
 
-    def test_no_file_is_from_the_future_of_a_new_scenario_or_of_a_range(self):
-        self.mesh("new", "shop", "--process")
-        date = "".join(re.findall(r'date ".*"', (self.folder / "shop/shop.mesh").read_text()))
+    def test_no_file_is_from_the_future_of_a_scenario_or_of_a_range(self):
+        self.enterContext(mock.patch.dict(os.environ))
+        del os.environ["MESH_DATE"]
         for seed in sample(4):
             choose = random.Random(seed)
             age = choose.choice([0, 86_400, 365 * 86_400]) * choose.random()
             self.write("source", "")
             os.utime(self.folder / "source", (time.time() - age,) * 2)
             script = "touch /tmp/built; test /tmp/built -nt ${MESH_FILES:-.}/source && echo newer"
-            self.write("test.mesh", SCENARIO.format(nodes=1, lines=f'{date}\n  run process "{script}; sleep 9"'))
+            self.write("test.mesh", SCENARIO.format(nodes=1, lines=f'run process "{script}; sleep 9"'))
             with self.subTest(age=age):
                 self.assertEqual(self.lines(), ["newer"])
                 self.mesh("run", "--seed", f"{4 * seed + 1}..{4 * seed + 4}", "--", "sh", "-c", script)

@@ -1,6 +1,5 @@
 """Tests what servers expect of a host: its network, its date, its processor and the sanitizers."""
 
-import datetime
 import pathlib
 import random
 import re
@@ -109,15 +108,11 @@ class MachineTests(MeshTest):
         self.write(name, source)
         subprocess.run([compiler, "-g", "-pthread", *options, name, "-o", "test"], cwd=self.folder, check=True)
 
-    def test_a_scenario_sets_the_date_and_a_new_one_has_tomorrow(self):
+    def test_a_scenario_sets_the_date(self):
         self.scenario('  date "2031-02-03T04:05:06Z"\n  setup "date +%F"\n  run process "sleep 2; date +%T; sleep 9"')
         self.assertEqual(self.lines(), ["2031-02-03", "04:05:08"])
         self.scenario('  date "2031-02-30"')
         self.assertIn("is not a date", self.mesh("replay", "test.mesh", status=2))
-        today = datetime.datetime.now(datetime.UTC).date()
-        self.mesh("new", "shop", "--process")
-        date = re.search(r'date "(.*)"', (self.folder / "shop/shop.mesh").read_text())[1]
-        self.assertIn((datetime.date.fromisoformat(date) - today).days, [1, 2])
 
     def test_a_node_that_never_becomes_ready_is_no_pass(self):
         self.scenario('  ready prints "n1"', "import os, time\nprint(os.environ['MESH_HOST'])\ntime.sleep(9)", nodes=2)

@@ -1,144 +1,193 @@
-"""Tests what a range of `mesh run` does to the real files."""
+"""Tests that no front end changes a real file or reaches a socket of the machine, and how runs hand their files over."""
 
-import contextlib
+import os
 import pathlib
 import random
 import re
 import shutil
-import sqlite3
+import socket
 import subprocess
+import tempfile
 import time
+from unittest import mock
 
 from support import MESH, sample
 from test_threads import ThreadTest
 
-NAMES = ["a", "b", "d", "d/a", "d/e", "d/e/a", "new"]
+# "out" is a link to a folder outside the project, and $OTHER is that folder.
+NAMES = ["a", "large", "d", "d/a", "d/e", "new", "link", "out/a", "out/d", "$OTHER/a", "$OTHER/new", "../beside"]
 STEPS = [
     "echo new > {0}.tmp && mv -T {0}.tmp {0}",
-    "grep -q option {0} || echo option >> {0}",
+    "echo more >> {0}",
+    "echo less > {0}",
     "rm -r {0}",
     "mkdir {0}",
-    "ln -sT gone {0}",
-    "test -d {0} && ! test -L {0} && chmod 700 {0}",
-    "perl -e 'rename shift, shift' {0} {1}",
+    "ln -sfT gone {0}",
+    "ln -f {0} {1} && echo linked >> {1}",
+    "chmod 700 {0}",
+    "touch -d 2001-01-01 {0}",
+    "mv {0} {1}",
 ]
-# With one processor it leaves its log behind, and with more it rewrites the database.
-SQLITE = """
-import os, sqlite3
-database = sqlite3.connect("app.db", isolation_level=None)
-if os.cpu_count() == 1:
-    database.execute("insert into kept values (randomblob(3000)), (randomblob(3000))")
-    os._exit(0)
-database.executescript("delete from scratch; vacuum")
-database.close()
+SETUP = """
+mkdir -p d/e $OTHER/d && echo old | tee a d/a d/e/a ../beside $OTHER/a $OTHER/d/a
+head -c 100000 /dev/zero > large; ln -s $OTHER out; ln -s $OTHER/a link
+"""
+# Each program runs script.sh at its start, and fails if that does.
+STEPPED = """
+import json, os, sys
+for line in sys.stdin:
+    if json.loads(line)["input"] == "start":
+        assert os.system("sh script.sh >&2") == 0
+        print('{"declare":{"workloads":[]}}')
+    print('{"done":true,"reusable":true}', flush=True)
+"""
+MAELSTROM = """
+import json, os, sys
+assert os.system("sh script.sh >&2") == 0
+for message in map(json.loads, sys.stdin):
+    body = message["body"]
+    body.update(type=body["type"] + "_ok", in_reply_to=body.pop("msg_id"))
+    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": body}), flush=True)
+"""
+SCENARIO = 'scenario "Test"\nformat 2\nseeds 1..2\nduration 1s\ncluster\n  nodes 1\n'
+CONNECTS = """
+import socket, sys
+for kind, path in zip((socket.SOCK_STREAM, socket.SOCK_DGRAM), sys.argv[1:]):
+    client = socket.socket(socket.AF_UNIX, kind)
+    try:
+        client.connect(path) if kind == socket.SOCK_STREAM else client.sendto(b"x", path)
+    except OSError:
+        continue
+    sys.exit("reached " + path)
 """
 
 
 def tree(folder):
     return {
-        path.relative_to(folder): (path.lstat().st_mode, path.is_file() and path.read_text())
+        path: (path.lstat().st_mode, path.lstat().st_mtime_ns, path.is_file() and path.read_bytes())
         for path in folder.rglob("*")
     }
 
 
-class FileTests(ThreadTest):
-    def test_each_seed_starts_from_the_same_files_and_their_changes_are_kept(self):
-        for name in ("old", "log"):
-            self.write(name, "first\n")
-        script = "test ! -e new && rm old && mkdir new && echo x > new/$(od -An -N4 -tx4 /dev/urandom | tr -d ' ')"
-        self.mesh("run", "--seed", "1..6", "--", "sh", "-c", script + " && echo more >> log")
-        self.assertEqual(sorted(path.name for path in self.folder.iterdir()), ["log", "new"])
-        self.assertEqual(len(list((self.folder / "new").iterdir())), 6)
-        self.assertEqual((self.folder / "log").read_text(), "first\n" + "more\n" * 6)
+class FrontEndTests(ThreadTest):
+    def setUp(self):
+        super().setUp()
+        self.base, self.folder = self.folder, self.folder / "project"
+        self.folder.mkdir()
+        # A scenario covers /tmp, but merely reads the folder of the build.
+        self.other = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir=os.environ["MESH_BUILD"])))
+        self.write("stepped.py", STEPPED)
+        self.write("echo.py", MAELSTROM)
+        self.write("process.mesh", SCENARIO + f'  setup "cd {self.folder} && sh script.sh"\n  run process "sleep 9"\n')
+        workload = "workload program mix echo 100% until 200ms\nexpect always program-workload\n"
+        self.write("echo.mesh", SCENARIO + '  run program "python3 echo.py"\n' + workload)
 
-    def test_the_printed_command_starts_from_the_files_of_the_range(self):
-        self.write("state", "clean\n")
-        script = "test -e mark || ! grep -q clean state || failed=1; touch mark; echo used > state; exit ${failed:-0}"
-        again = self.search("--", "sh", "-c", script)[1]
+    def run_everywhere(self, script, check):
+        self.write("script.sh", script)
+        results = self.enterContext(tempfile.TemporaryDirectory())
+        test = ["test", "-w", "echo", "--bin", "python3 echo.py", "--node-count", 1, "--time-limit", 1, "--out", results]
+        before = [tree(self.base), tree(self.other)]
+        for words in (
+            ["run", "--", "sh", "script.sh"],
+            ["run", "--seed", "1..2", "--", "sh", "script.sh"],
+            ["check", "--program", "python3 stepped.py"],
+            ["replay", "process.mesh"],
+            ["replay", "echo.mesh"],
+            test,
+        ):
+            with self.subTest(words=words, script=script):
+                self.mesh(*words)
+                check(before)
+
+    def test_generated_programs_leave_the_real_files_equal(self):
+        subprocess.run(["sh", "-c", f"OTHER={self.other}" + SETUP], cwd=self.folder, check=True, capture_output=True)
+        for seed in sample(6):
+            rng = random.Random(seed)
+            steps = [rng.choice(STEPS).format(*rng.sample(NAMES, 2)) for _ in range(30)]
+            script = "\n".join([f"OTHER={self.other}", "echo mine > proof && grep mine proof || exit", *steps, "true\n"])
+            self.run_everywhere(script, lambda before: self.assertEqual([tree(self.base), tree(self.other)], before))
+
+    def test_no_socket_of_the_machine_answers(self):
+        stream, datagram = (
+            self.enterContext(socket.socket(socket.AF_UNIX, kind)) for kind in (socket.SOCK_STREAM, socket.SOCK_DGRAM)
+        )
+        paths = [str(self.other / "s"), str(self.other / "d")]
+        stream.bind(paths[0])
+        stream.listen()
+        datagram.bind(paths[1])
+        self.write("connect.py", CONNECTS)
+        command = ["python3", "connect.py", *paths]
+        self.assertEqual(subprocess.run(command, cwd=self.folder, capture_output=True, check=False).returncode, 1)
+        self.run_everywhere(" ".join(command), lambda _: None)
+        self.mesh("run", "--in-place", "--", *command)
+
+    def test_a_stepped_program_finds_the_same_files_in_each_run_unless_it_runs_in_place(self):
+        self.write("state", "old\n")
+        self.write("script.sh", "grep -q old state && test ! -e new && echo used > state && mkdir new\n")
+        self.write("test.mesh", SCENARIO + '  run program "python3 stepped.py"\n')
+        self.assertNotIn("AssertionError", self.mesh("replay", "test.mesh", "--seed", "1..5", "--jobs", 1))
+        with mock.patch.dict(os.environ, MESH_IN_PLACE="1"):
+            self.assertIn("AssertionError", self.mesh("replay", "test.mesh", "--jobs", 1, status=5))
         self.assertEqual((self.folder / "state").read_text(), "used\n")
-        for _ in range(2):
-            self.mesh(*again, status=1)
-        self.mesh("run", "--", "sh", "-c", script)
+
+    def test_mesh_refuses_where_it_cannot_isolate(self):
+        self.write("script.sh", "touch new\n")
+        script = 'for kind in user mnt; do echo 0 > /proc/sys/user/max_${kind}_namespaces; done; exec "$@"'
+        for words, advice in ((["check", "--program", "python3 stepped.py"], "MESH_IN_PLACE"), (["run", "true"], "")):
+            command = ["unshare", "-r", "sh", "-c", script, "sh", MESH, *words]
+            result = subprocess.run(command, cwd=self.folder, capture_output=True, text=True, check=False)
+            self.assertNotEqual(result.returncode, 0)
+            self.assertRegex(result.stdout + result.stderr, f"namespaces(?s:.*){advice}")
+        self.assertFalse((self.folder / "new").exists())
+
+
+class RunFileTests(ThreadTest):
+    def test_each_seed_starts_from_the_same_files_and_chosen_ones_are_collected(self):
+        self.write("log", "first\n")
+        script = "mkdir new && od -An -N4 -tx4 /dev/urandom > new/result && echo more >> log"
+        text = self.mesh("run", "--seed", "1..4", "--collect", "new", "--", "sh", "-c", script)
+        self.assertIn("discarded the changes to log;", text)
+        self.assertEqual(sorted(path.name for path in self.folder.iterdir()), ["log", "mesh-output"])
+        self.assertEqual(len({path.read_text() for path in self.folder.glob("mesh-output/seed-?/new/result")}), 4)
+        self.assertIn("no run has written", self.mesh("run", "--collect", "other", "--", "true"))
+
+    def test_the_changes_of_a_failing_seed_are_saved(self):
+        for name in ("state", "old"):
+            self.write(name, "clean\n")
+        text = self.mesh("run", "--", "sh", "-c", "echo used >> state; rm old; false", status=1)
+        saved = re.search(r"has changed are in (\S+)", text)[1]
+        self.addCleanup(shutil.rmtree, saved)
+        self.assertEqual(pathlib.Path(f"{saved}{self.folder.resolve()}/state").read_text(), "clean\nused\n")
+        self.assertEqual(pathlib.Path(saved, "removed.txt").read_text(), f"{self.folder.resolve()}/old\n")
+        self.assertEqual((self.folder / "state").read_text(), "clean\n")
 
     def test_seeds_in_place_see_each_other(self):
         self.assertIn("seed 2 fails", self.mesh("run", "--seed", "1..3", "--in-place", "--", "mkdir", "x", status=1))
 
-    def test_generated_scripts_leave_what_one_real_run_does(self):
-        for seed in sample(60):
-            rng = random.Random(seed)
-            script = "; ".join(rng.choice(STEPS).format(*rng.sample(NAMES, 2)) for _ in range(4)) + "; true"
-            trees = []
-            for name, words in (("real", []), ("range", [MESH, "run", "--seed", "1..3", "--"])):
-                (folder := self.folder / f"{name}{seed}").mkdir()
-                setup = "mkdir -p p/d/e && echo old | tee p/a p/b p/d/a p/d/e/a && mkdir backup && ln p/b backup/b"
-                subprocess.run(["sh", "-c", setup], cwd=folder, check=True, capture_output=True)
-                subprocess.run([*words, "sh", "-c", script], cwd=folder / "p", check=True, capture_output=True)
-                # An overlay separates the names of a file, so a backup may miss an append, but gets nothing else.
-                self.assertIn((folder / "backup/b").read_text(), ("old\n", "old\noption\n"), script)
-                trees.append(tree(folder / "p"))
-            self.assertEqual(trees[1], trees[0], script)
+    def test_a_project_with_a_mount_in_it_is_private(self):
+        (self.folder / "volume").mkdir()
+        self.write("a", "old\n")
+        change = "echo new | tee a b volume/a > /dev/null; cat a b volume/a"
+        script = f"mount -t tmpfs none volume && echo old > volume/a && $0 run -- sh -c '{change}'; cat a volume/a; ls"
+        output = subprocess.check_output(["unshare", "-rm", "sh", "-c", script, MESH], cwd=self.folder, text=True)
+        self.assertEqual(output.split(), ["new"] * 3 + ["old"] * 2 + ["a", "volume"])
 
-    def test_a_database_is_that_of_one_seed(self):
-        rows = "select randomblob(3000) from (values (1), (2), (3), (4)), (values (1), (2), (3), (4), (5))"
-        for last in range(2, 7):
-            for path in self.folder.glob("app.db*"):
-                path.unlink()
-            with contextlib.closing(sqlite3.connect(self.folder / "app.db")) as database:
-                database.executescript(
-                    f"pragma journal_mode = wal; create table scratch as {rows}; create table kept as {rows}"
-                )
-            self.mesh("run", "--seed", f"1..{last}", "--", "python3", "-c", SQLITE)
-            with contextlib.closing(sqlite3.connect(self.folder / "app.db")) as database:
-                self.assertEqual(database.execute("pragma integrity_check").fetchall(), [("ok",)])
-                counts = database.execute("select (select count(*) from kept), count(*) from scratch").fetchone()
-                self.assertIn(counts, [(22, 20), (20, 0)])
-
-    def during_a_range(self, script, action):
-        command = [MESH, "run", "--seed", "1..2", "--", "sh", "-c", script + "; cat"]
-        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
-        with subprocess.Popen(command, cwd=self.folder, text=True, **pipes) as process:
-            # More than a pipe holds, so the range has begun when this returns; the dates of files lag by a tick.
-            process.stdin.write("x" * 100_000)
-            process.stdin.flush()
-            time.sleep(0.05)
-            action()
-            return process.communicate()[0]
-
-    def test_a_folder_that_is_moved_in_during_a_range_is_kept(self):
-        for script in ("rm -r out", "echo seed > out/work"):
-            subprocess.run("rm -rf out; mkdir out mine; echo mine > mine/work", shell=True, cwd=self.folder, check=True)
-            output = self.during_a_range(script, lambda: (self.folder / "mine").rename(self.folder / "out"))
-            self.assertIn("changed during the range", output)
-            self.assertEqual((self.folder / "out/work").read_text(), "mine\n")
-
-    def test_a_file_to_which_another_program_writes_is_kept(self):
-        with (self.folder / "log").open("w"):
-            self.assertIn("log is in use", self.mesh("run", "--seed", "1..2", "--", "rm", "log"))
-            self.mesh("run", "--seed", "1..2", "--", "sh", "-c", "echo seed >> log")
-        self.assertEqual((self.folder / "log").read_text(), "seed\nseed\n")
-
-    def test_the_usual_ways_of_collecting_keep_every_seed(self):
-        script = "row() { od -An -N8 -tx8 /dev/urandom; }; row | flock log tee -a log; "
-        script += "[ -s table ] || echo head > table; row | tee -a table > $(mktemp row.XXXXXX)"
-        self.mesh("run", "--seed", "1..12", "--", "sh", "-c", script)
-        self.assertEqual(len(set((self.folder / "table").read_text().splitlines())), 13)
-        self.assertEqual(len(set((self.folder / "log").read_text().splitlines())), 12)
-        self.assertEqual(len({path.read_text() for path in self.folder.glob("row.*")}), 12)
-
-    def test_a_version_that_is_not_kept_is_named(self):
-        script = "mkdir run || mkdir run2; od -An -N8 -tx8 /dev/urandom > run/result; echo same > constant"
-        self.assertIn("run/result is not kept", self.mesh("run", "--seed", "1..3", "--", "sh", "-c", script))
+    def test_an_edit_stops_the_search(self):
+        for action in (lambda path: path.write_text("edited\n"), pathlib.Path.unlink):
+            self.write("source", "first\n")
+            command = [MESH, "run", "--seed", "1..3", "--", "sh", "-c", "grep first source; cat > /dev/null"]
+            pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+            with subprocess.Popen(command, cwd=self.folder, text=True, **pipes) as process:
+                # More than a pipe holds, so the range has begun when this returns; the dates of files lag by a tick.
+                process.stdin.write("x" * 200_000)
+                process.stdin.flush()
+                time.sleep(0.05)
+                action(self.folder / "source")
+                self.assertIn("source was changed during the search", process.communicate()[0])
+            self.assertEqual(process.returncode, 3)
 
     def test_a_folder_is_renamed_while_samples_are_taken(self):
         (self.folder / "old").mkdir()
         self.write("old/large", "x" * 5_000_000)
-        self.mesh("run", "--seed", "1..2", "--", "python3", "-c", "import os; os.rename('old', 'new')")
-        self.assertEqual([path.name for path in self.folder.rglob("*")], ["new", "large"])
-
-    def test_an_edit_during_a_range_is_kept_and_so_is_the_output(self):
-        self.write("log", "first\n")
-        output = self.during_a_range("echo seed >> log", lambda: self.write("log", "mine\n"))
-        self.assertEqual((self.folder / "log").read_text(), "mine\n")
-        saved = re.search(r"log is in use or was changed during the range.* in (\S+)", output)[1]
-        self.addCleanup(shutil.rmtree, saved)
-        self.assertIn("seed\n", pathlib.Path(f"{saved}{self.folder.resolve()}/log").read_text())
+        program = "import os; os.rename('old', 'new'); assert len(open('new/large').read()) == 5_000_000"
+        self.mesh("run", "--seed", "1..2", "--", "python3", "-c", program)

@@ -64,13 +64,13 @@ class RunTests(MeshTest):
         self.assertIn("cat reads /proc/interrupts", self.mesh("run", "--", "cat", "/proc/interrupts"))
         program = "import ctypes; ctypes.CDLL(None).syscall(159, ctypes.create_string_buffer(300))"
         self.assertIn("calls adjtimex", self.mesh("run", "--", "python3", "-c", program))
-        self.write("count", "")
-        text = self.mesh("run", "--verify", "--", "sh", "-c", "echo x >> count; wc -l count", status=4)
-        self.assertRegex(text, r"first +wc\[\d+\] write")
+        script = "head -c 60000 /proc/interrupts | cksum"
+        text = self.mesh("run", "--verify", "--", "sh", "-c", script, status=4)
+        self.assertRegex(text, r"first +head\[\d+\] write")
 
     def test_a_run_that_cannot_end_says_why(self):
-        spin = self.mesh("run", "--spin-limit", "1s", "--", "sh", "-c", "while :; do :; done", status=3)
-        self.assertIn("of sh ran without a system call", spin)
+        spin = self.mesh("run", "--spin-limit", "1s", "--", "sh", "-c", "while :; do :; done", status=1)
+        self.assertIn("of sh is in an endless loop", spin)
         hang = self.mesh("run", "--", "python3", "-c", "import threading; threading.Event().wait()", status=1)
         self.assertIn("all threads wait forever", hang)
         self.assertIn("still running at 2s", self.mesh("run", "--until", "2s", "--", "sleep", "3", status=3))

@@ -209,10 +209,10 @@ class VerdictTests(MeshTest):
         self.assertIn("the daemon python3 ended with status 4", self.mesh("replay", "test.mesh", status=1))
         self.scenario('workload process "false"')
         self.assertIn('on c1, "false" ended with status 1', self.mesh("replay", "test.mesh", status=1))
-        self.scenario("", "while True: pass")
-        self.assertIn("is in an endless loop", self.mesh("replay", "test.mesh", status=3))
+        self.scenario("", "while True: pass", duration="1200ms")
+        self.assertIn("perhaps in an endless loop", self.mesh("replay", "test.mesh", status=3))
         self.scenario("  spin-limit 1s", "import itertools\nfor _ in itertools.count(): pass")
-        self.assertIn("ran without a system call", self.mesh("replay", "test.mesh", status=3))
+        self.assertIn("is in an endless loop", self.mesh("replay", "test.mesh", status=1))
 
     def test_a_disk_error_excuses_only_a_failure_that_follows_soon(self):
         program = "import os, time\nif os.system('sleep 1; echo a > f'): time.sleep({}), os.abort()"

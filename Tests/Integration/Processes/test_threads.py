@@ -2,7 +2,6 @@
 
 import json
 import os
-import random
 import re
 import shlex
 import subprocess
@@ -10,7 +9,7 @@ from unittest import mock
 from xml.etree import ElementTree
 
 from programs import races
-from support import IS_LONG, MESH, MeshTest
+from support import MESH, MeshTest
 
 
 class ThreadTest(MeshTest):
@@ -50,8 +49,8 @@ class RaceTests(ThreadTest):
 
     def test_the_date_and_the_processors_vary_unless_they_are_fixed(self):
         script = ["--", "sh", "-c", "echo $(nproc) $(grep -c ^processor /proc/cpuinfo) $(date -u +%F) >> $0"]
-        self.mesh("run", "--seed", "1..40", *script, "varied")
-        self.mesh("run", "--seed", "1..10", "--cpus", "3", "--date", "2028-02-29", *script, "fixed")
+        self.mesh("run", "--in-place", "--seed", "1..40", *script, "varied")
+        self.mesh("run", "--in-place", "--seed", "1..10", "--cpus", "3", "--date", "2028-02-29", *script, "fixed")
         rows = [line.split() for line in (self.folder / "varied").read_text().splitlines()]
         self.assertEqual(len(rows), 40)
         self.assertTrue(all(row[0] == row[1] for row in rows))
@@ -59,7 +58,7 @@ class RaceTests(ThreadTest):
         self.assertEqual((self.folder / "fixed").read_text(), "3 3 2028-02-29\n" * 10)
 
     def test_bad_options_are_refused(self):
-        for words in (["--date", "2027-02-30"], ["--cpus", "65"], ["--preempt", "for=1ms"], ["--files", "none"]):
+        for words in (["--date", "2027-02-30"], ["--cpus", "65"], ["--preempt", "for=1ms"], ["--keep-going"]):
             self.assertIn("mesh: ", self.mesh("run", *words, "--", "true", status=2))
         self.assertIn("no thread has reached", self.mesh("run", "--preempt", "program=x,for=1ms", "--", "true"))
 
@@ -106,57 +105,7 @@ class WaitTests(ThreadTest):
 
     def test_python_prints_its_own_stacks(self):
         self.write("stuck.py", "import threading\ndef stuck():\n    threading.Event().wait()\nstuck()\n")
-        self.assertIn('stuck.py", line 3 in stuck', self.mesh("run", "--", "python3", "stuck.py", status=1))
-
-    def test_a_spin_lets_the_others_run_and_repeats(self):
-        for level in ("-O0", "-O2"):
-            self.build(races.SPIN % "while (!flag) __builtin_ia32_pause()", level)
-            self.assertEqual(self.mesh("run", "--verify", "--", "./test"), "0\n")
-
-    def test_a_loop_that_counts_gets_time_slices_which_repeat(self):
-        self.build(races.SPIN % "while (!flag) rounds++", "-O2")
-        slices = re.search(r"--preempt (\S+)", self.mesh("run", "--spin-limit", "1s", "--", "./test"))[1]
-        self.assertRegex(self.mesh("run", "--verify", "--preempt", slices, "--", "./test"), r"^\d+\n$")
-        self.mesh("run", "--seed", "1..4", "--spin-limit", "1s", "--verify", "--", "./test")
-
-    def test_a_loop_that_counts_repeats_in_a_scenario(self):
-        self.build(races.SPIN % "while (!flag) rounds++", "-O0")
-        self.scenario('  run process "sleep 0.1; $MESH_FILES/test"\n  spin-limit 1s\n', duration="8s")
-        self.assertNotIn("may differ", self.mesh("replay", "test.mesh", status=None))
-        first, second = (self.output(status=None) for _ in range(2))
-        self.assertGreater(int(first[0][2]), 0)
-        self.assertEqual(first, second)
-
-    def test_a_timer_gets_its_turn_during_a_long_computation(self):
-        self.build(races.TIMER_BESIDE_COMPUTATION, "-O1")
-        pause = re.search(r"this run passes: .* --preempt (\S+)", self.mesh("run", "--", "./test"))[1]
-        self.assertEqual(self.mesh("run", "--preempt", pause, "--", "./test"), "")
-        self.mesh("run", "--seed", "1..3", "--", "./test")
-
-    def test_a_single_seed_that_is_tried_again_changes_each_file_once(self):
-        self.build(races.TIMER_BESIDE_COMPUTATION, "-O1")
-        text = self.mesh("run", "--", "sh", "-c", "echo a >> log; ./test", status=3)
-        self.assertIn("to get the files of a run that passes", text)
-        self.assertEqual((self.folder / "log").read_text(), "a\n")
-
-    def test_no_number_of_computations_starves_a_timer(self):
-        self.build(races.COMPUTATIONS, "-O1", "-DROUNDS=200000000")
-        before = os.times().children_user
-        subprocess.run(["./test", "c"], cwd=self.folder, check=True)
-        # Mesh notices a computation after 0.8 s.
-        self.build(races.COMPUTATIONS, "-O1", f"-DROUNDS={200_000_000 * 1.3 / (os.times().children_user - before):.0f}")
-        for seed in range(6 if IS_LONG else 1):
-            choose = random.Random(seed)
-            kinds = "c" * 2 + "".join(choose.sample("ct", 2))
-            with self.subTest(kinds):
-                self.mesh("run", "--seed", "1..12" if IS_LONG else "1..2", "--", "./test", kinds)
-                self.mesh("run", "--seed", seed + 1, "--", "./test", kinds)
-        for seeds in ("1..2", "1"):
-            self.mesh("run", "--seed", seeds, "--", "./test", "c", "fails", status=1)
-
-    def test_a_long_computation_is_no_spin(self):
-        self.build(races.LONG_COMPUTATION, "-O0")
-        self.assertEqual(self.mesh("run", "--", "./test"), "done\n")
+        self.assertIn("in stuck at stuck.py:3", self.mesh("run", "--", "python3", "stuck.py", status=1))
 
 
 class VerdictTests(ThreadTest):
@@ -175,8 +124,9 @@ class VerdictTests(ThreadTest):
     def test_assertions_of_antithesis_count(self):
         def script(kind, holds):
             line = json.dumps({"antithesis_assert": {"message": "claim", "assert_type": kind, "condition": holds}})
-            return ["--", "sh", "-c", f"echo '{line}' >> $ANTITHESIS_SDK_LOCAL_OUTPUT"]
+            return ["--", "sh", "-c", f"file=$ANTITHESIS_SDK_LOCAL_OUTPUT; [ -d ${{file%/*}} ] && echo '{line}' >> $file"]
 
+        self.enterContext(mock.patch.dict(os.environ, ANTITHESIS_SDK_LOCAL_OUTPUT="mine.jsonl"))
         self.mesh("run", *script("always", True))
         self.assertIn('"claim" fails', self.mesh("run", *script("always", False), status=1))
         self.mesh("run", "--seed", "1..3", *script("sometimes", True))

@@ -80,7 +80,8 @@ def prepare(files: pathlib.Path, build: pathlib.Path, packages: pathlib.Path) ->
         (folder := files / str(size)).mkdir()
         names = [f"n{number}" for number in range(1, size + 1)]
         # A virtual host makes the same keys each time, so that a seed repeats its run.
-        command = [str(build / "mesh"), "run", "--seed", "1", "--", str(build / "mesh"), "init", *names]
+        command = [str(build / "mesh"), "run", "--in-place", "--date", "2020-09-13T12:26:40Z", "--"]
+        command += [str(build / "mesh"), "init", *names]
         subprocess.run(command, cwd=folder, env=ENVIRONMENT, check=True, stdout=subprocess.DEVNULL)
         texts = [(folder / name / "settings").read_text() for name in names]
         addresses = [re.findall(r"^listen (\S+)", text, re.M)[0] for text in texts]

@@ -8,6 +8,11 @@ long mesh_system_call(long number, long a, long b, long c, long d, long e, long 
 /// Starts this executable in a session of its own, with one argument and with `socket` as its descriptor 3.
 long mesh_spawn_self(const char *argument, long socket);
 
+/// Starts a program with the files and the network of the process that a `pidfd` names, in a process group of its own.
+///
+/// The other arguments are the addresses of its arguments, of its variables, and of its three standard streams.
+long mesh_spawn_within(long process, long arguments, long variables, long streams);
+
 /// Makes `exit` shut a socket down, and wait for the child that then ends.
 void mesh_await_at_exit(long child, long socket);
 

@@ -65,24 +65,6 @@ static void *stop(void *unused) { sleep(5); flag = 1; return 0; }
 int main(void) { both(work, stop); }
 """
 
-# Without optimization, the counter never enters a register.
-LONG_COMPUTATION = """
-static void *work(void *unused) { for (int i = 0; i < 300000000; i++) {} puts("done"); return 0; }
-int main(void) { pthread_join(start(work), 0); }
-"""
-
-# The multiplications depend on each other, so that they take some seconds on any processor.
-TIMER_BESIDE_COMPUTATION = """
-static void *work(void *unused) {
-    unsigned long x = 3;
-    for (long i = 0; i < 3000000000 && !flag; i++) x = x * x + 1;
-    count = x;
-    exit(!flag);
-}
-static void *stop(void *unused) { usleep(5000); flag = 1; return 0; }
-int main(void) { both(work, stop); }
-"""
-
 # Each letter of its argument is a computation beside a timer; one with "t" must be ended by that timer.
 COMPUTATIONS = """
 static void *tick(void *unused) { for (;;) { usleep(5000); flag = 1; } }

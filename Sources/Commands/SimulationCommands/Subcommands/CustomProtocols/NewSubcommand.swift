@@ -1,7 +1,6 @@
 import Foundation
 import MeshCore
 import MeshPages
-import ProcessSimulation
 
 /// `mesh new`: creates a Swift package for a custom protocol, or the files that test an unmodified program.
 enum NewSubcommand {
@@ -89,9 +88,7 @@ enum NewSubcommand {
         }
         try Files.makeFolder(name.word)
         for file in PageFiles.files("process") {
-            let date = "date \"\(CalendarDate.tomorrow.text.prefix { $0 != "T" })\""
-            let text = name.substituted(file.text).replacing(/date "[-0-9]+"/, with: date)
-            try Files.write(Array(text.utf8), to: "\(name.word)/\(name.substituted(file.path))")
+            try Files.write(Array(name.substituted(file.text).utf8), to: "\(name.word)/\(name.substituted(file.path))")
         }
         try FuzzWorkflow(program: name).write(into: name.word)
         Terminal.print(

@@ -1,24 +1,27 @@
 import Foundation
 import MeshCore
 import Synchronization
+import VirtualHosts
 
-/// A temporary folder for the files of programs, so that no run finds those of another.
+/// The private files of programs, so that no run changes the user's or finds those of another.
 ///
 /// It is created when the first process needs it, and lasts as long as this object.
 final class ExternalFolder: Sendable {
-    private struct Place {
-        let root: String
-        var directory: WorkingDirectory
+    struct Place {
+        /// Holds the folders in `MESH_FOLDER` and `TMPDIR`.
+        fileprivate let root: String
+        /// `nil` if programs run in place.
+        let isolation: Isolation?
 
-        /// Returns whether it is as new again.
-        mutating func empty() -> Bool {
+        var variables: [String: String] { ["MESH_FOLDER": root + "/data", "TMPDIR": root + "/tmp"] }
+
+        /// Returns whether it is as new again; a compiler's cache stays, or each start would compile.
+        fileprivate func empty() -> Bool {
+            if let isolation { return isolation.undoChanges(except: PrivateFiles.caches) }
             let files = FileManager.default
-            for folder in [root + "/data/", root + "/tmp/"] {
-                for name in files.names(in: folder) where (try? files.removeItem(atPath: folder + name)) == nil {
-                    return false
-                }
+            return [root + "/data/", root + "/tmp/"].allSatisfy { folder in
+                files.names(in: folder).allSatisfy { (try? files.removeItem(atPath: folder + $0)) != nil }
             }
-            return (try? directory.restore()) != nil
         }
     }
 
@@ -36,22 +39,25 @@ final class ExternalFolder: Sendable {
 
     deinit {
         if let run { Self.runs.withLock { $0[run] = nil } }
-        guard var place = place.withLock({ $0 }) else { return }
+        guard let place = place.withLock({ $0 }) else { return }
         if isStepped, place.empty() {
-            Self.spare.withLock { [place] in $0.append(place) }
+            Self.spare.withLock { $0.append(place) }
         } else {
             try? FileManager.default.removeItem(atPath: place.root)
         }
     }
 
-    /// Creates the folder if necessary, and returns where a process starts and the variables that it gets.
-    func prepare() throws(ContractViolation) -> (directory: String, variables: [String: String]) {
+    /// Creates the place if necessary.
+    func prepare() throws(ContractViolation) -> Place {
         do {
             return try place.withLock { known in
                 let place = try known ?? makePlace()
                 known = place
-                return (place.directory.path, ["MESH_FOLDER": place.root + "/data", "TMPDIR": place.root + "/tmp"])
+                return place
             }
+        } catch let failure as Isolation.Failure {
+            let advice: String = "to run it on your real files and network, set MESH_IN_PLACE=1"
+            throw ContractViolation(.cannotStart, "cannot be isolated: \(failure.reason); \(advice)")
         } catch {
             throw ContractViolation(.cannotStart, "cannot start without a temporary folder: \(error)")
         }
@@ -62,25 +68,29 @@ final class ExternalFolder: Sendable {
         // All names have the same length, which affects the addresses in a program's memory.
         let root = try Self.parent.get() + "/" + hexadecimal(Self.makeNumber())
         for name in ["/data", "/tmp"] { try Self.makeFolder(root + name) }
-        return Place(root: root, directory: try WorkingDirectory(in: root + "/root", makesCopies: isStepped))
+        guard !PrivateFiles.isInPlace else { return Place(root: root, isolation: nil) }
+        let directory: String = FileManager.default.currentDirectoryPath
+        return Place(root: root, isolation: try Isolation(of: PrivateFiles.folders, workingDirectory: directory))
     }
 
-    /// Removes what a process has left in `MESH_FOLDER`, in `TMPDIR` and in its working directory.
+    /// Undoes what a process has done to files.
     ///
     /// - Returns: Whether that succeeded, so that the process may serve another run.
     func empty() -> Bool { place.withLock { $0?.empty() ?? true } }
 
-    /// Moves what programs have created in the working directory and in `MESH_FOLDER` to a folder, which it replaces.
+    /// Moves what programs have written in the working directory and in `MESH_FOLDER` to a folder, which it replaces.
     func moveFiles(to target: String) throws {
         let files = FileManager.default
         try? files.removeItem(atPath: target)
         guard let place = place.withLock({ $0 }) else { return }
-        for folder in [place.root + "/data/", place.directory.path + "/"] {
-            for name in files.names(in: folder)
-            where (try? files.destinationOfSymbolicLink(atPath: folder + name)) == nil {
-                try Self.makeFolder(target)
-                try files.moveItem(atPath: folder + name, toPath: target + "/" + name)
-            }
+        let data: String = place.root + "/data"
+        guard let changes = place.isolation?.changes.excluding(PrivateFiles.caches + [place.root + "/tmp"]) else {
+            if !files.names(in: data).isEmpty { try files.moveItem(atPath: data, toPath: target) }
+            return
+        }
+        guard changes.copy(data, to: target), changes.excluding([data]).copy(files.currentDirectoryPath, to: target)
+        else {
+            throw POSIXError(.EIO)
         }
     }
 
@@ -95,6 +105,11 @@ final class ExternalFolder: Sendable {
         atexit { try? FileManager.default.removeItem(atPath: ExternalFolder.parent.get()) }
         return .success(String(decoding: name.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self))
     }()
+}
+
+extension FileManager {
+    /// The entries of a folder; none if it cannot be read.
+    fileprivate func names(in folder: String) -> [String] { (try? contentsOfDirectory(atPath: folder)) ?? [] }
 }
 
 // MARK: - Runs

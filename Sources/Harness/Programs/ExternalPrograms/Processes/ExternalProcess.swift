@@ -2,6 +2,7 @@ import CommandSupport
 import Foundation
 import MeshCore
 import Synchronization
+import VirtualHosts
 
 /// A running program with its standard streams.
 ///
@@ -24,11 +25,11 @@ struct ExternalProcess: Sendable {
     init(_ command: String, in folder: ExternalFolder) throws(ContractViolation) {
         guard !command.isEmpty else { throw ContractViolation(.cannotStart, "has no command") }
         (self.command, self.folder) = (command, folder)
-        let (directory, variables) = try folder.prepare()
+        let (directory, place) = (FileManager.default.currentDirectoryPath, try folder.prepare())
         let change = "cd '\(directory.replacingOccurrences(of: "'", with: "'\\''"))' || exit; "
         let script = change + (Self.isSimple(command) ? "exec " : "") + command
         signal(SIGPIPE, SIG_IGN)
-        let streams = Self.starting.withLock { _ in Self.start(script, variables) }
+        let streams = Self.starting.withLock { _ in Self.start(script, place) }
         guard let streams else {
             throw ContractViolation(.cannotStart, "cannot start: \(unsafe String(cString: strerror(errno)))")
         }
@@ -37,7 +38,7 @@ struct ExternalProcess: Sendable {
         ProcessGroups.add(process)
     }
 
-    private static func start(_ script: String, _ variables: [String: String]) -> (pid_t, Int32, Int32, Int32)? {
+    private static func start(_ script: String, _ place: ExternalFolder.Place) -> (pid_t, Int32, Int32, Int32)? {
         var toProgram: [Int32] = [0, 0]
         var fromProgram: [Int32] = [0, 0]
         guard unsafe pipe(&toProgram) == 0, unsafe pipe(&fromProgram) == 0 else { return nil }
@@ -48,7 +49,7 @@ struct ExternalProcess: Sendable {
         for descriptor in toProgram + fromProgram + [errors] { _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC) }
         _ = fcntl(errors, F_SETFL, O_APPEND)
         defer { for descriptor in [toProgram[0], fromProgram[1]] { _ = close(descriptor) } }
-        guard errors >= 0, let process = spawn(script, variables, [toProgram[0], fromProgram[1], errors]) else {
+        guard errors >= 0, let process = spawn(script, place, [toProgram[0], fromProgram[1], errors]) else {
             for descriptor in ours { _ = close(descriptor) }
             return nil
         }
@@ -56,7 +57,17 @@ struct ExternalProcess: Sendable {
         return (process, ours[0], ours[1], ours[2])
     }
 
-    private static func spawn(_ script: String, _ added: [String: String], _ streams: [Int32]) -> pid_t? {
+    private static func spawn(_ script: String, _ place: ExternalFolder.Place, _ streams: [Int32]) -> pid_t? {
+        // Without this, Python iterates over sets of strings in a different order in each process.
+        let variables: [String] = ProcessInfo.processInfo.environment.merging(["PYTHONHASHSEED": "0"]) { own, _ in own }
+            .merging(place.variables) { _, new in new }.map { "\($0.key)=\($0.value)" }
+        guard let isolation = place.isolation else { return spawnInPlace(script, variables, streams) }
+        let result: Int = isolation.spawn(script: script, environment: variables, streams: streams.map(Int.init))
+        if result < 0 { errno = Int32(-result) }
+        return result < 0 ? nil : pid_t(result)
+    }
+
+    private static func spawnInPlace(_ script: String, _ variables: [String], _ streams: [Int32]) -> pid_t? {
         #if canImport(Darwin)
         var actions: posix_spawn_file_actions_t?
         var attributes: posix_spawnattr_t?
@@ -80,12 +91,9 @@ struct ExternalProcess: Sendable {
         unsafe posix_spawnattr_setsigdefault(&attributes, &signals)
         let flags: Int32 = POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK
         unsafe posix_spawnattr_setflags(&attributes, Int16(flags))
-        // Without this, Python iterates over sets of strings in a different order in each process.
-        let variables = ProcessInfo.processInfo.environment.merging(["PYTHONHASHSEED": "0"]) { own, _ in own }
-            .merging(added) { _, new in new }
         let words = ["/bin/sh", "-c", script]
         var arguments = unsafe words.map { unsafe strdup($0) } + [nil]
-        var environment = unsafe variables.map { unsafe strdup("\($0.key)=\($0.value)") } + [nil]
+        var environment = unsafe variables.map { unsafe strdup($0) } + [nil]
         defer { unsafe (arguments + environment).forEach { unsafe free($0) } }
         var process = pid_t()
         let status = unsafe posix_spawn(&process, "/bin/sh", &actions, &attributes, &arguments, &environment)

@@ -35,13 +35,14 @@ struct VirtualProcess: Sendable {
     init(_ command: String, start: [UInt8], node: NodeID, seed: UInt64, in folder: ExternalFolder)
         throws(ContractViolation)
     {
-        let (directory, variables) = try folder.prepare()
-        let environment = ProcessInfo.processInfo.environment.merging(variables) { $1 }.filter { $0.key != "_" }
+        let (directory, place) = (FileManager.default.currentDirectoryPath, try folder.prepare())
+        let environment = ProcessInfo.processInfo.environment.merging(place.variables) { $1 }.filter { $0.key != "_" }
         let address = HostAddress.node(Int(node.rawValue))
-        let settings = HostSettings(
+        var settings = HostSettings(
             address: address, seed: seed, hosts: [address], hasDisk: false, folder: directory,
             // A cache that the first run writes would make the second one differ.
             environment: (environment.map { "\($0)=\($1)" } + ["PYTHONDONTWRITEBYTECODE=1"]).sorted())
+        settings.isolation = place.isolation?.id ?? 0
         (host, self.folder) = (VirtualHost(settings), folder)
         actions = [.launch(0, arguments: ["-c", command]), .input(start)]
     }
@@ -89,9 +90,11 @@ struct VirtualProcess: Sendable {
             case .failed(let reason):
                 hasFailed = true
                 events.append(end(.silent, "cannot be simulated: \(reason)"))
+            case .threads(.endless(let thread)):
+                events.append(end(.silent, "is in an endless loop, in \(thread.title)"))
             case .leak(let text): HostWarnings.warnOnce(text)
             case .packet, .sync, .fault, .transferFault, .needsInput, .crashed, .lastProcessExited, .call: break
-            case .diskCall, .stopped, .killed, .corrupted, .threads, .opens: break
+            case .diskCall, .stopped, .killed, .corrupted, .threads, .reads: break
             }
         }
         if partialLine.count > ExternalProcess.byteLimit {

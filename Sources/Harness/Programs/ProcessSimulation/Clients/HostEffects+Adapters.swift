@@ -23,7 +23,9 @@ extension HostEffects {
         observers.cluster.scheduleClient(index)
         needsFreshStart = observers.cluster.beginFreshStart(at: now)
         guard var audit = observers.cluster.driver?.audit, !audit.isInterim else { return }
-        if let hang = observers.cluster.hang { audit.request.failure? += "; \(hang)" }
+        if let host = observers.cluster.hosts.first(where: \.mayHang) {
+            audit.request.failure? += "; \(host.name) computes without a system call, perhaps in an endless loop"
+        }
         observers.hostReport.audit = audit.request
     }
 

@@ -105,6 +105,8 @@ struct Host: Sendable {
     /// `nil` for a client, and while the node is down.
     var service: Service?
     var processCount: Int = 0
+    /// See ``HostResponse/mayHang``.
+    var mayHang: Bool = false
     /// How often it has ended by itself on a damaged disk.
     var refusalCount: Int = 0
     /// The lines of the timeline whose kill or corruption it has yet to report, in order.

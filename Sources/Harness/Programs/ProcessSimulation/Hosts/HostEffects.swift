@@ -76,13 +76,12 @@ struct HostEffects {
         case .threads(.preempted(let preemption, let thread)):
             observers.hostReport.notePreemption(at: Bytes(preemption.text), on: context.node)
             observers.trace("\(name): \(thread.title) is \(preemption.summary)", context)
-        case .threads(.loops(let slices)) where context.node != NodeID(0):
-            HostWarnings.printOnce(
-                "mesh: a loop costs the spin limit; to save that time, add: at 0s preempt \"\(slices.text)\" on all")
-        case .threads(.hangs(let text)):
+        case .threads(.endless(let thread)):
+            let place: String = observers.cluster.hosts[host].place(of: thread)
+            let text: String = "\(thread.title) is in an endless loop \(place), or needs a longer spin-limit"
             guard context.node != NodeID(0) else { return abort(text, &observers) }
-            observers.cluster.hang = observers.cluster.hang ?? "on \(name) at \(context.time), \(text)"
-        case .opens(let path, _, _): if observers.hasTrace { observers.cluster.inputs.insert(path) }
+            fail(ProcessProperties.crashes, "on \(name), \(text)", label: "endless loop", &observers)
+        case .reads(let path): if observers.hasTrace { observers.cluster.inputs.insert(path) }
         case .needsInput, .killed, .corrupted, .threads: break
         }
     }

@@ -34,11 +34,12 @@ extension ProcessCluster {
             hosts[host].actions.append(.corruptFile(pattern.text))
             hosts[host].unreportedLines.append(statement)
         case .preempt(let point):
-            guard let preemption = Preemption(point.text) else { return false }
+            guard let preemption = Preemption(point.text) else {
+                effectiveLines.insertInOrder(statement)
+                return false
+            }
             hosts[host].actions.append(.preempt(preemption))
             hosts[host].preemptionLines.append((preemption, statement))
-            // Time slices disturb nothing, so a run need not meet them.
-            if preemption.delay == nil { effectiveLines.insertInOrder(statement) }
         }
         wake(host, after: now)
         return true
@@ -86,7 +87,7 @@ extension ProcessCluster {
             case _: break
             }
         }
-        hosts[host].processCount = response.processCount
+        (hosts[host].processCount, hosts[host].mayHang) = (response.processCount, response.mayHang)
     }
 
     /// Lets the nodes that have lost a process restart after their next step, unless they have replaced it.

@@ -52,8 +52,6 @@ struct ProcessCluster: Sendable {
     var hasEvaluatedAssertion: Bool = false
     var hasCheckedCommand: Bool = false
     var lastClientExit: Instant?
-    /// The first endless loop of a node, after which the run cannot hold.
-    var hang: String?
     /// The lines `pause clients` that are in force.
     var clientPauses: [HostReport.ClientPause] = []
     /// The lines of the timeline that have hit a process, a file or a client.
@@ -214,8 +212,11 @@ struct ProcessCluster: Sendable {
     /// Why the verdict is unknown if the run ends now.
     var openReason: String? {
         if let unchecked { return unchecked }
-        if let hang, driver?.blamesSystem != true { return hang }
         for host in hosts {
+            if host.mayHang, driver?.blamesSystem != true {
+                return
+                    "the run ended while \(host.name) was computing without a system call, perhaps in an endless loop"
+            }
             if let command = host.awaitedCommand { return "the run ended during \(command) on \(host.name)" }
             if host.dueBitRot > 0 { return "no program ran on \(host.name) after its bit rot" }
             if host.hasFailedSetup, !host.hasRunCommand { return "the setup of \(host.name) never succeeded" }

@@ -60,9 +60,7 @@ extension ProcessCluster {
         record.faults.removeAll { $0.entry.text.hasPrefix("preempt \"") }
         for host in hosts {
             for (preemption, thread) in (host.machine?.preemptions ?? []).suffix(Self.namedPreemptions) {
-                let file: String = thread.file.replacing(HostSettings.filesFolder, with: host.settings.folder)
-                let place: String = SourceLines.describe(offset: thread.offset, in: file)
-                let text: String = "on \(host.name), \(thread.title) is \(preemption.summary) \(place)"
+                let text: String = "on \(host.name), \(thread.title) is \(preemption.summary) \(host.place(of: thread))"
                 record.faults.append((FaultLog.Entry(.action, text, at: Instant(nanoseconds: Int64(thread.time))), []))
             }
         }
@@ -90,6 +88,14 @@ extension ProcessCluster {
             }
             violations[index].evidence = quotes + [failure]
         }
+    }
+}
+
+extension Host {
+    /// Such as `in work at counter.c:4`.
+    func place(of thread: ThreadReport) -> String {
+        let file: String = thread.file.replacing(HostSettings.filesFolder, with: settings.folder)
+        return SourceLines.describe(offset: thread.offset, in: file)
     }
 }
 

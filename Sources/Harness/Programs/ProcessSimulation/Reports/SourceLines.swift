@@ -11,7 +11,19 @@ package enum SourceLines {
         let (lines, name) = ((text ?? "").split(separator: "\n"), URL(fileURLWithPath: file).lastPathComponent)
         guard lines.count == 2, lines[0] != "??" else { return "in \(name) at \(hexadecimal)" }
         let line: Substring = lines[1].split(separator: " (")[0].split(separator: "/").last ?? "?"
-        return "in \(lines[0]) " + (line.contains("?") ? "of \(name)" : "at \(line)")
+        return "in \(readable(lines[0])) " + (line.contains("?") ? "of \(name)" : "at \(line)")
+    }
+
+    /// Demangles a name of Swift, and leaves out the hashes and the generic arguments of Rust and C++.
+    package static func readable(_ function: Substring) -> String {
+        if function.hasPrefix("$s"),
+            let text = output(of: ["swift", "demangle", "--simplified", "--compact", String(function)]),
+            let name = text.split(separator: "\n").first
+        {
+            return String(name)
+        }
+        let name: Substring = function.replacing(/::h[0-9a-f]{16}$|\[[0-9a-f]{8,16}\]/, with: "")
+        return String(name.prefixMatch(of: /[^<]+(?=<.*>$)/)?.output ?? name)
     }
 
     /// Runs a program from `PATH`, and returns what it prints; `nil` if it is missing.

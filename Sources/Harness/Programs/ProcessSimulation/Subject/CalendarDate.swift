@@ -9,11 +9,15 @@ package struct CalendarDate {
     /// Since 1970.
     package let nanoseconds: Int
 
-    /// Tomorrow's noon, which is after the making of every file and certificate, and far from the end of a day.
-    package static var tomorrow: CalendarDate {
-        let (now, day): (Int, Int) = (Int(Date().timeIntervalSince1970), 86_400)
-        return CalendarDate(nanoseconds: ((now / day + 1) * day + day / 2) * second)
-    }
+    /// The variable `MESH_DATE`, or else the next full hour, which is after the making of every file and certificate.
+    ///
+    /// Runs within one hour thus start alike. The last hour of a day has its last minute instead.
+    package static let todayText: String = {
+        if let text = ProcessInfo.processInfo.environment["MESH_DATE"] { return text }
+        let (now, minute, hour, day): (Int, Int, Int, Int) = (Int(Date().timeIntervalSince1970), 60, 3_600, 86_400)
+        let start: Int = min((now / hour + 1) * hour, (now / day + 1) * day - minute)
+        return CalendarDate(nanoseconds: max(start, now + 1) * second).text
+    }()
 
     package init(nanoseconds: Int) { self.nanoseconds = nanoseconds }
 

@@ -22,7 +22,8 @@ package struct ProcessKind: ProcessInspector {
         CampaignPolicy(branching: .byRepeating, cost: .processes)
     }
 
-    /// Makes the folder of `$MESH_FILES` and the images absolute, so that copies of the scenario run from any place.
+    /// Makes the folder of `$MESH_FILES` and the images absolute, and names the date, so that copies of the scenario
+    /// run alike from any place and on any day.
     package func resolvePaths(in scenario: inout Scenario, ofFile path: String) {
         guard let processes = scenario.cluster.custom?.processes else { return }
         let file = URL(fileURLWithPath: path).resolvingSymlinksInPath()
@@ -30,6 +31,10 @@ package struct ProcessKind: ProcessInspector {
         let isInFolder = !path.hasPrefix("/dev/") || path.hasPrefix("/dev/shm/")
         let base = isInFolder ? file.deletingLastPathComponent().path : FileManager.default.currentDirectoryPath
         let isInBundle = RunEnvironment.record(in: base) != nil
+        // A bundle that names no date was saved with the simulator's own.
+        if processes.date == nil, !isInBundle {
+            scenario.cluster.custom?.processes?.date = Bytes(CalendarDate.todayText)
+        }
         /// - Parameter copy: What stands for a path of another machine in a bundle.
         func absolute(_ path: String, copy: String) -> Bytes {
             let (named, copy) = (path.hasPrefix("/") ? path : "\(base)/\(path)", "\(base)/\(copy)")
@@ -69,6 +74,8 @@ package struct ProcessKind: ProcessInspector {
         }
         for case .event(let event) in file.scenario.timeline {
             guard case .operate(.preempt(let point), _) = event.action, Preemption(point.text) == nil else { continue }
+            // Stored scenarios may ask for time slices, which every loop has.
+            if point.text.hasSuffix("for=slices") { continue }
             throw UsageError("\(file.path): \"\(point)\" is not a point of preemption", hint: Preemption.syntaxHint)
         }
         let processes = file.scenario.cluster.custom?.processes

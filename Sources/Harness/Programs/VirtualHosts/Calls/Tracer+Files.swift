@@ -28,17 +28,12 @@ extension Tracer {
     private func openFile(_ thread: TracedThread) -> Outcome {
         let flags = thread.openFlags
         disk?.log.noticeCloses()
-        if !settings.privateFolders.isEmpty {
-            reportUse(of: thread.path, flags: flags)
-        } else if settings.isInteractive, flags.has(OpenFlag.writeOnly | OpenFlag.readWrite) {
-            reportWrite(to: thread.path)
-        }
-        if conditions.reportsInputs { reportInput(thread.path) }
+        if conditions.reportsInputs, !flags.has(OpenFlag.writeOnly | OpenFlag.truncate) { reportInput(thread.path) }
         // The folders of `mesh run` may have named pipes from before.
         let mayBePipe: Bool = hasNamedPipes || settings.isInteractive && !mounts.isReadOnly(thread.path)
         guard mayBePipe || flags.has(OpenFlag.create | OpenFlag.truncate | OpenFlag.append) else { return .pass }
         let path = thread.path
-        if disk == nil, path == "\(HostSettings.assertionsFile)" { return .result(openAssertions(thread)) }
+        if disk == nil, path == "\(HostSettings.assertionsPath)" { return .result(openAssertions(thread)) }
         if thread.call.isRetry, FileStatus(path: path)?.kind != .pipe {
             reportLeak("waits to open a named pipe that has lost its name", by: thread)
         }
@@ -53,24 +48,6 @@ extension Tracer {
             return openPipe(path, status.id, thread)
         }
         return flags.has(OpenFlag.truncate) ? resize(Descriptor(opening: path, OpenFlag.path), to: 0, thread) : .pass
-    }
-
-    private func reportUse(of path: Path, flags: Int) {
-        guard let access = FileUse.Access(flags: flags),
-            let directory = Descriptor(opening: path.parts.directory, OpenFlag.path),
-            case let name = (directory.name / path.parts.name).bytes.text,
-            settings.privateFolders.contains(where: name.hasPrefix)
-        else { return }
-        events.append(.opens(path: name, access, size: access == .appends ? FileStatus(path: path)?.size ?? 0 : 0))
-    }
-
-    /// Names a real file that the program may change.
-    private func reportWrite(to path: Path) {
-        guard FileStatus(path: path)?.kind ?? .regular == .regular,
-            let directory = Descriptor(opening: path.parts.directory, OpenFlag.path),
-            case let name = (directory.name / path.parts.name).bytes.text, !name.hasPrefix("/proc/")
-        else { return }
-        events.append(.opens(path: name, .replaces, size: 0))
     }
 
     private func create(_ path: Path, _ thread: TracedThread) -> Outcome {
@@ -111,7 +88,7 @@ extension Tracer {
         let replaced = Descriptor(opening: target, OpenFlag.path | OpenFlag.noFollow)
         let isSameFile = replaced?.status?.id == FileStatus(path: source, followsLinks: false)?.id
         var result = execute(thread)
-        if result == Errno.otherDevice, !settings.privateFolders.isEmpty,
+        if result == Errno.otherDevice, !settings.privateFolders.isEmpty || settings.isolation != 0,
             withoutTimer({ Overlays.makeMovable(source, to: target) })
         {
             result = system(.renameat2, here, source, here, target, thread[.flags])

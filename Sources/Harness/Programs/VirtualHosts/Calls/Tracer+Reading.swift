@@ -8,6 +8,7 @@ extension Tracer {
         guard let descriptor = thread.file, let status = descriptor.status else { return .pass }
         let transfer = Transfer(thread, isReading: true)
         guard status.kind == .socket || !transfer.isMessage && transfer.count > 0 else { return .pass }
+        if status.id == streams.unreadInput { streams.unreadInput = nil }
         switch status.kind {
         case .regular: return readFile(descriptor, status, transfer, thread)
         case .directory, .link: return .pass

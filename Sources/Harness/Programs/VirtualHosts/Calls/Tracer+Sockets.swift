@@ -28,15 +28,18 @@ extension Tracer {
     }
 
     private func useUnixSocket(_ call: SystemCall, _ descriptor: Descriptor, _ thread: TracedThread) -> Outcome {
+        if call == .bind, let path = socketPath(at: thread[.address], length: thread[.addressLength], thread) {
+            let result: Int = execute(thread)
+            if result == 0, let status = FileStatus(path: path) { boundSockets.insert(status.id) }
+            return .result(result)
+        }
         if call == .connect {
+            if isForeignSocket(at: thread[.address], length: thread[.addressLength], thread) {
+                return .result(Errno.refused)
+            }
             let result = descriptor.withoutBlocking { execute(thread) }
             if result == Errno.again {
                 return waitUntilReady(descriptor, for: PollEvent.writable, isPollable: false, thread)
-            }
-            let (peer, familySize) = (descriptor.option(SocketOption.peerCredentials), 2)
-            if result == 0, peer.field(at: 0, size: 4) == 0, peer.field(at: 4, size: 4).int32 != -1 {
-                let path = thread.readPath(thread[.address] + familySize).bytes.text
-                reportLeak("connects to \(path), outside the simulation", by: thread)
             }
             return .result(result)
         }
@@ -47,6 +50,20 @@ extension Tracer {
             descriptor.poll(PollEvent.readable) == 0
         else { return .pass }
         return waitUntilReady(descriptor, for: PollEvent.readable, thread)
+    }
+
+    /// The file that a `sockaddr` names; the abstract names belong to the host's own network.
+    private func socketPath(at address: Int, length: Int, _ thread: TracedThread) -> Path? {
+        let (bytes, familySize): ([UInt8], Int) = (thread.read(address, min(length.int32, 128)), 2)
+        let path: Path = Path(Array(bytes.dropFirst(familySize).prefix { $0 != 0 }))
+        guard bytes.field(at: 0, size: familySize) == SocketKind.unix, !path.bytes.isEmpty else { return nil }
+        return thread.resolve(path, in: OpenFlag.workingDirectory)
+    }
+
+    /// Whether a `sockaddr` names a socket that no program of the host has made, and which therefore must not answer.
+    func isForeignSocket(at address: Int, length: Int, _ thread: TracedThread) -> Bool {
+        let status: FileStatus? = socketPath(at: address, length: length, thread).flatMap { FileStatus(path: $0) }
+        return status.map { $0.kind == .socket && !boundSockets.contains($0.id) } ?? false
     }
 
     private func use(_ socket: Socket, _ call: SystemCall, _ descriptor: Descriptor, _ thread: TracedThread) -> Outcome

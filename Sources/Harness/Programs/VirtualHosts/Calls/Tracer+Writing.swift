@@ -15,7 +15,9 @@ extension Tracer {
         if let (command, stream) = streams.outputs[status.id] {
             let bytes = transfer.gather(from: thread)
             digest.mix(Bytes(bytes))
-            events.append(.output(command, stream, bytes))
+            // What an adapter's libraries print before it has read an operation is no reply.
+            let isEarly: Bool = command == 0 && stream == .output && streams.unreadInput != nil
+            events.append(.output(command, isEarly ? .error : stream, bytes))
             if settings.isInteractive { isHalted = true }
             return .result(bytes.count)
         }
@@ -86,6 +88,7 @@ extension Tracer {
         {
             return .result(Errno.notSupported)
         }
+        if isForeignSocket(at: transfer.name, length: transfer.nameLength, thread) { return .result(Errno.refused) }
         // Paths, descriptors and credentials have their meaning only in the program.
         let result = descriptor.withoutBlocking { execute(thread) }
         guard result == Errno.again else { return .result(result) }

@@ -81,11 +81,14 @@ enum FileTree {
         guard let file = Descriptor(opening: source, OpenFlag.path | OpenFlag.noFollow) else { return false }
         recreate(file, at: target)
         if file.status?.kind == .directory { copyContent(of: source, to: target, keepsDates: keepsDates) }
-        let (status, accessTime) = (Buffer(count: 144), 72)
-        if keepsDates, file.status?.kind == .regular, system(.fstat, file, status) == 0 {
-            system(.utimensat, OpenFlag.workingDirectory, target, Array(status.prefix(104).dropFirst(accessTime)), 0)
-        }
+        if keepsDates, file.status?.kind == .regular { copyDates(of: source, to: target) }
         return true
+    }
+
+    static func copyDates(of source: Path, to target: Path) {
+        let (status, accessTime) = (Buffer(count: 144), 72)
+        guard system(.stat, source, status) == 0 else { return }
+        system(.utimensat, OpenFlag.workingDirectory, target, Array(status.prefix(104).dropFirst(accessTime)), 0)
     }
 
     /// Makes a file, a link or an empty directory like an open one, which may have been deleted.

@@ -9,12 +9,14 @@ package final class HostConnection {
 
     private var channel: Channel?
     private let preparedDisk: PreparedDisk?
-    private var tracerID: Int = 0
+    private let privateFolders: [String]
+    private(set) var tracerID: Int = 0
     private var failure: String = "its tracer ended unexpectedly"
-    private let affinity: ProcessorAffinity = ProcessorAffinity.acquire()
+    private let affinity: ProcessorAffinity?
 
     package init(_ settings: HostSettings) {
-        preparedDisk = settings.preparedDisk
+        (preparedDisk, privateFolders) = (settings.preparedDisk, settings.privateFolders)
+        affinity = settings.hiddenSockets == nil ? ProcessorAffinity.acquire() : nil
         guard let (near, far) = Self.socketPair() else {
             failure =
                 system(.getpid) < 0 ? "processes can be simulated only on Linux for x86-64" : "too many open files"
@@ -23,6 +25,7 @@ package final class HostConnection {
         let id: Int? = Self.server.withLock { server in
             if server == nil { server = Self.startServer() }
             guard let server, mesh_send_descriptor(server.number, far.number) == 0 else { return nil }
+            system(.sendto, server, [settings.isolation], 8, MessageFlag.noSignal)
             let reply = Buffer(count: 8)
             return system(.recvfrom, server, reply, 8, MessageFlag.waitAll) == 8 ? reply[0] : nil
         }
@@ -32,7 +35,7 @@ package final class HostConnection {
             return
         }
         tracerID = id
-        affinity.apply(to: id)
+        affinity?.apply(to: id)
         channel = Channel(near)
         channel?.send(settings)
         let greeting: HostResponse? = channel?.receive()
@@ -75,10 +78,14 @@ package final class HostConnection {
         return ids
     }
 
-    /// What the programs have changed in ``HostSettings/privateFolders``, except in the ignored ones.
-    package func changes(in folders: [String], uses: [String: FileUse], ignored: [String]) -> FileChanges {
-        FileChanges(ofTracer: tracerID, folders: folders, uses: uses, ignored: ignored)
-    }
+    /// The upper layers of its ``Overlays``.
+    var memory: Descriptor? { Descriptor(opening: "/proc/\(tracerID)/fd/\(Overlays.descriptor)") }
+
+    /// What the programs have changed in ``HostSettings/privateFolders``.
+    package var changes: FileChanges { memory.map { FileChanges(in: $0, folders: privateFolders) } ?? FileChanges() }
+
+    /// When a real file or its name last changed, in nanoseconds since 1970; `nil` if it does not exist.
+    package static func changeDate(ofFile path: String) -> Int? { FileStatus(path: "\(path)")?.changeDate }
 
     /// A text that changes whenever a regular file does; `nil` if there is none.
     package static func stamp(ofFile path: String) -> String? {

@@ -20,8 +20,10 @@ package struct HostConditions: Equatable, Sendable {
     package var epoch: Int = 1_600_000_000 * Time.second
     /// How many times as long as usual each call takes.
     package var slowdown: Int = 1
+    /// How many times as long as usual programs may compute before the host asks for a ``Counter``.
+    var patience: Int = 1
     package var reportsCalls: Bool = false
-    /// Whether the host reports the files of the machine that programs use, as ``HostEvent/opens(path:_:size:)``.
+    /// Whether the host reports the files of the machine that programs use, as ``HostEvent/reads(path:)``.
     package var reportsInputs: Bool = false
     /// Whether the host reports ``HostEvent/diskCall(_:path:)``, which changes nothing else.
     package var reportsDiskCalls: Bool = false
@@ -107,6 +109,7 @@ package enum HostAction: Equatable, Sendable {
     case dumpStacks(Int)
     /// Adds to ``HostSettings/preemptions``.
     case preempt(Preemption)
+    case count(Counter)
     /// Resets the connections to other hosts, so that a program stops waiting for them.
     case resetConnections
     /// Stands for the launch of a setup: copies ``HostSettings/preparedDisk``, and reports what that setup did.
@@ -117,7 +120,7 @@ package enum HostAction: Equatable, Sendable {
 
 extension HostRequest: WireCodable {
     package func encode(into writer: inout WireWriter) {
-        for number in [time, conditions.epoch, conditions.slowdown] { writer.integer(number) }
+        for number in [time, conditions.epoch, conditions.slowdown, conditions.patience] { writer.integer(number) }
         writer.flag(conditions.reportsCalls)
         writer.flag(conditions.reportsInputs)
         writer.flag(conditions.reportsDiskCalls)
@@ -134,6 +137,7 @@ extension HostRequest: WireCodable {
         self.init(time: try reader.integer(), actions: [])
         conditions.epoch = try reader.integer()
         conditions.slowdown = try reader.integer()
+        conditions.patience = try reader.integer()
         conditions.reportsCalls = try reader.flag()
         conditions.reportsInputs = try reader.flag()
         conditions.reportsDiskCalls = try reader.flag()
@@ -173,9 +177,12 @@ extension HostAction: WireCodable {
         case .preempt(let preemption):
             writer.byte(8)
             preemption.encode(into: &writer)
+        case .count(let counter):
+            writer.byte(9)
+            counter.encode(into: &writer)
         case .kill, .powerFailure, .syncDisk, .wipeDisk, .saveDisk, .restoreDisk, .corruptDisk, .detach, .terminateAll,
             .describeThreads, .resetConnections, .reuseSetup, .endSetup:
-            writer.byte(UInt8(9 + Self.plain.prefix { $0 != self }.count))
+            writer.byte(UInt8(10 + Self.plain.prefix { $0 != self }.count))
         }
     }
 
@@ -190,7 +197,8 @@ extension HostAction: WireCodable {
         case 6: self = .corruptFile(try reader.text())
         case 7: self = .dumpStacks(try reader.integer())
         case 8: self = .preempt(try Preemption(from: &reader))
-        case let tag: self = Self.plain[Int(tag) - 9]
+        case 9: self = .count(try Counter(from: &reader))
+        case let tag: self = Self.plain[Int(tag) - 10]
         }
     }
 }

@@ -9,6 +9,8 @@ package struct HostResponse: Sendable {
     package var digest: UInt64 = 0
     /// How many processes are left after the step.
     package var processCount: Int = 0
+    /// Whether a thread has computed for a second without a call, and nothing on the host could end its loop.
+    package var mayHang: Bool = false
     var damage: [DiskDamage] = []
 
     package init(events: [HostEvent] = [], wakeTime: Int? = nil, digest: UInt64 = 0) {
@@ -54,8 +56,8 @@ package enum HostEvent: Sendable {
     /// The byte that ``HostAction/corruptFile(_:)`` has changed; the path is `nil` if no matching file has data.
     case corrupted(path: String?, offset: Int)
     case threads(ThreadEvent)
-    /// A program opens a file that ``Overlays`` cover, or one of ``HostConditions/reportsInputs``.
-    case opens(path: String, FileUse.Access, size: Int)
+    /// A program uses a file of the machine, if ``HostConditions/reportsInputs``.
+    case reads(path: String)
 }
 
 extension HostResponse: WireCodable {
@@ -64,6 +66,7 @@ extension HostResponse: WireCodable {
         writer.integer(wakeTime ?? -1)
         writer.fixed64(digest)
         writer.integer(processCount)
+        writer.flag(mayHang)
         writer.items(damage) { $1.encode(into: &$0) }
     }
 
@@ -72,7 +75,7 @@ extension HostResponse: WireCodable {
         let time = try reader.integer()
         wakeTime = time < 0 ? nil : time
         digest = try reader.fixed64()
-        processCount = try reader.integer()
+        (processCount, mayHang) = try (reader.integer(), reader.flag())
         for _ in 0..<(try reader.integer()) { damage.append(try DiskDamage(from: &reader)) }
     }
 }
@@ -124,10 +127,7 @@ extension HostEvent: WireCodable {
         case .threads(let event):
             writer.byte(16)
             event.encode(into: &writer)
-        case .opens(let path, let access, let size):
-            writer.tag(17, text: path)
-            writer.byte(access.rawValue)
-            writer.integer(size)
+        case .reads(let path): writer.tag(17, text: path)
         }
     }
 
@@ -149,7 +149,7 @@ extension HostEvent: WireCodable {
         case 14: self = .killed(try reader.optionalText())
         case 15: self = try .corrupted(path: reader.optionalText(), offset: reader.integer())
         case 16: self = .threads(try ThreadEvent(from: &reader))
-        case 17: self = try .opens(path: reader.text(), reader.choice(), size: reader.integer())
+        case 17: self = .reads(path: try reader.text())
         case _: self = .failed(try reader.text())
         }
     }

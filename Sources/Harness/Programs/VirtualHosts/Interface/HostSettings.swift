@@ -13,6 +13,8 @@ package struct HostSettings: Equatable, Sendable {
     package static let filesFolder: String = "/run/mesh/files"
     /// The file whose lines are reported as ``HostEvent/Stream/assertions``.
     package static let assertionsFile: String = "/run/mesh/assertions"
+    /// The same on a host without a disk. It does not exist, but its folder must, or an SDK turns itself off.
+    package static let assertionsPath: String = "/dev/shm/mesh-assertions"
 
     package var address: Int
     package var seed: UInt64
@@ -29,7 +31,7 @@ package struct HostSettings: Equatable, Sendable {
     /// The unit in which a power failure tears writes.
     package var sectorSize: Int = 512
     package var fileSystem: FileSystem = .posix
-    /// For how many seconds of real time a thread may run without a call; the default is ample for a compiler's pass.
+    /// For how many seconds a thread may compute without a call; the default is ample for a compiler's pass.
     package var spinLimit: Int = 10
     /// Whether a step ends at each output, and at a read of standard input, which waits for ``HostAction/input(_:)``.
     package var isInteractive: Bool = false
@@ -45,10 +47,12 @@ package struct HostSettings: Equatable, Sendable {
     /// Whether it reports ``ThreadEvent/sample(_:)`` and ``ThreadEvent/stalled(isCertain:)``.
     package var takesSamples: Bool = false
     package var reportsStalls: Bool = false
-    /// For a host without a disk: the real folders that ``Overlays`` cover.
+    /// For a host without a disk: the real folders that ``Overlays`` cover; with none, it changes the real files.
     package var privateFolders: [String] = []
-    /// A folder with what those contain at first in place of the real files, under their absolute paths.
-    package var initialFiles: String?
+    /// The ``Isolation/id`` whose files it shares instead; 0 for none.
+    package var isolation: Int = 0
+    /// For the host of an ``Isolation``: the sockets to cover, since no tracer checks the connections of its processes.
+    var hiddenSockets: [String]?
     /// For a host with a disk: the folder that is its root, with an ``ImageLayout``; `nil` for that of the machine.
     package var image: String?
     /// What ``HostAction/reuseSetup`` takes; it travels with that action.
@@ -80,7 +84,9 @@ extension HostSettings: WireCodable {
         writer.integer(preemptions.firstIndex { $0 == haltingPreemption } ?? preemptions.count)
         for flag in [takesSamples, reportsStalls] { writer.flag(flag) }
         writer.items(privateFolders) { $0.text($1) }
-        for text in [initialFiles, image] { writer.optionalText(text) }
+        writer.flag(hiddenSockets != nil)
+        if let hiddenSockets { writer.items(hiddenSockets) { $0.text($1) } }
+        writer.optionalText(image)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
@@ -98,7 +104,8 @@ extension HostSettings: WireCodable {
         for _ in 0..<(try reader.integer()) { preemptions.append(try Preemption(from: &reader)) }
         haltingPreemption = preemptions.dropFirst(try reader.integer()).first
         (takesSamples, reportsStalls) = try (reader.flag(), reader.flag())
-        (privateFolders, initialFiles) = try (reader.texts(), reader.optionalText())
+        privateFolders = try reader.texts()
+        hiddenSockets = try reader.flag() ? reader.texts() : nil
         image = try reader.optionalText()
     }
 }

@@ -14,10 +14,10 @@ package struct Preemption: Hashable, Sendable {
     package var hits: Int = 1
     /// How many more instructions it then executes.
     package var steps: Int = 0
-    /// In nanoseconds; `nil` for the time slices of a loop, which end after every ``hits`` rounds.
-    package var delay: Int?
+    /// In nanoseconds.
+    package var delay: Int
 
-    package init(program: String, delay: Int?) { (self.program, self.delay) = (program, delay) }
+    package init(program: String, delay: Int) { (self.program, self.delay) = (program, delay) }
 
     /// The number of debug registers of x86-64.
     package static let addressLimit: Int = 4
@@ -29,7 +29,7 @@ package struct Preemption: Hashable, Sendable {
 
     /// Such as `preempted for 2ms`.
     package var summary: String {
-        "\(address == nil ? "late by" : "preempted for") \(Interval(nanoseconds: Int64(delay ?? 0)))"
+        "\(address == nil ? "late by" : "preempted for") \(Interval(nanoseconds: Int64(delay)))"
     }
 
     /// The value of `--preempt`.
@@ -38,7 +38,7 @@ package struct Preemption: Hashable, Sendable {
             "program=\(program)", process == 1 ? nil : "process=\(process)", thread.map { "thread=\($0)" },
             calls == 0 ? nil : "calls=\(calls)", address.map { "at=0x\(String($0, radix: 16))" },
             hits == 1 ? nil : "hits=\(hits)", steps == 0 ? nil : "steps=\(steps)",
-            "for=\(delay.map { "\($0 / Time.microsecond)us" } ?? "slices")",
+            "for=\(delay / Time.microsecond)us",
         ]
         return fields.compactMap { $0 }.joined(separator: ",")
     }
@@ -66,23 +66,23 @@ extension Preemption {
         else { return nil }
         let units: [Substring: Int] = ["us": Time.microsecond, "ms": Time.millisecond, "s": Time.second]
         let unit: Int? = units[length.drop(while: \.isNumber)]
-        let delay: Int? = UInt32(length.prefix(while: \.isNumber)).flatMap { count in unit.map { $0 * Int(count) } }
-        self.init(program: String(program), delay: delay)
+        guard let unit, let count = UInt32(length.prefix(while: \.isNumber)) else { return nil }
+        self.init(program: String(program), delay: unit * Int(count))
         (process, thread) = (number("process", from: 1) ?? 1, number("thread", from: 1))
         (calls, address) = (number("calls", from: 0) ?? 0, number("at", from: 1))
         if address != nil { (hits, steps) = (number("hits", from: 1) ?? 1, number("steps", from: 0) ?? 0) }
-        guard isValid, fields.isEmpty, delay != nil || length == "slices" && address != nil else { return nil }
+        guard isValid, fields.isEmpty else { return nil }
     }
 }
 
 extension Preemption: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.text(program)
-        for number in [delay ?? -1, process, thread ?? -1, calls, address ?? -1, hits, steps] { writer.integer(number) }
+        for number in [delay, process, thread ?? -1, calls, address ?? -1, hits, steps] { writer.integer(number) }
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
-        try self.init(program: reader.text(), delay: reader.optionalInteger())
+        try self.init(program: reader.text(), delay: reader.integer())
         (process, thread, calls) = try (reader.integer(), reader.optionalInteger(), reader.integer())
         (address, hits, steps) = try (reader.optionalInteger(), reader.integer(), reader.integer())
     }

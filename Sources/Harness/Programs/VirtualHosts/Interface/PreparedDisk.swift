@@ -67,20 +67,20 @@ package final class PreparedDisk: Equatable, @unchecked Sendable {
 
     private static func make(_ settings: HostSettings, _ first: HostRequest) -> PreparedDisk? {
         var (request, result) = (first, HostResponse())
-        let host: HostConnection = HostConnection(settings)
+        let host: RecordedHost = RecordedHost(settings)
         defer { withExtendedLifetime(host) {} }
         while result.wakeTime == nil {
-            let response: HostResponse = host.exchange(request)
+            let response: HostResponse = host.step(request)
             request.actions = []
             for event in response.events {
                 switch event {
                 case .sync(let number): request.actions.append(.completeSync(number))
-                case .output, .leak, .opens: result.events.append(event)
+                case .output, .leak, .reads: result.events.append(event)
                 case .exited(_, status: 0) where response.processCount == 0:
                     (result.wakeTime, result.digest) = (request.time, response.digest)
                     result.events.append(event)
                 // Real time decides whether a long computation is reported.
-                case .threads(.computes): break
+                case .threads(.computes), .threads(.needsCounter): break
                 case _: return nil
                 }
             }
@@ -89,7 +89,9 @@ package final class PreparedDisk: Equatable, @unchecked Sendable {
             request.time = time
         }
         request.actions = [.endSetup]
-        guard host.exchange(request).events.isEmpty else { return nil }
-        return Descriptor(opening: "\(host.root)\(HostSettings.diskFolder)").map { PreparedDisk(result, folder: $0) }
+        guard host.step(request).events.isEmpty else { return nil }
+        return Descriptor(opening: "\(host.connection.root)\(HostSettings.diskFolder)").map {
+            PreparedDisk(result, folder: $0)
+        }
     }
 }

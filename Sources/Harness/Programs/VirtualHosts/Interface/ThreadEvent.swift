@@ -4,12 +4,14 @@ package import MeshCore
 package enum ThreadEvent: Sendable {
     /// The preemption has taken place.
     case preempted(Preemption, ThreadReport)
-    /// A thread has reached the spin limit, and now gets time slices; with them from the start, the run would repeat.
-    case loops(Preemption)
-    /// A thread has computed for long while others could have run; this preemption would have let them.
-    case computes(Preemption)
-    /// A thread of a scenario is in a loop that nothing else on its host can end, as the text says.
-    case hangs(String)
+    /// A wait has ended by its timeout during a preemption.
+    case timedOut(Timeout)
+    /// Programs have computed for so long that a slower machine might ask for a counter.
+    case computes
+    /// A loop needs this counter; if that is urgent, it has got it in the middle of the step.
+    case needsCounter(Counter, isUrgent: Bool)
+    /// A thread has computed beyond the spin limit, nothing has ended its loop, and it runs no more.
+    case endless(ThreadReport)
     case sample(CodeSample)
     /// Nothing but timers has run for long; it is certain to stay so if some threads wait for each other.
     case stalled(isCertain: Bool)
@@ -19,16 +21,29 @@ package enum ThreadEvent: Sendable {
     case dumps(process: Int)
 }
 
+/// A wait that has ended before a preempted thread could go on.
+package struct Timeout: Sendable {
+    /// That of the waiting thread; see ``ThreadReport/title``.
+    package var title: String
+    /// In nanoseconds: how long it has waited, and for how much longer the other thread was preempted.
+    package var length: Int
+    package var excess: Int
+}
+
 /// A thread, and where it is.
 package struct ThreadReport: Sendable {
     /// The ids by which the host's programs know it and its process.
     package var id: Int
     package var processID: Int
+    /// See ``Preemption/thread``.
+    package var number: Int
     /// Such as `thread 2 of server "worker"`.
     package var title: String
     /// What it waits for; empty if it can run.
     package var activity: String = ""
     package var time: Int
+    /// How many calls it has made.
+    package var calls: Int
     /// The file with its next instruction, and the offset there; for compiled code in memory, only the address.
     package var file: String
     package var offset: Int
@@ -53,6 +68,10 @@ package struct CodeSample: Hashable, Sendable {
     var origin: Origin
     /// Whether the program has started no other thread yet.
     var isAlone: Bool
+    var time: Int
+    /// For a call: the nanoseconds for which it waits at most, and whether it sends to a socket or a pipe.
+    var timeout: Int = 0
+    var isSend: Bool = false
 }
 
 extension ThreadEvent: WireCodable {
@@ -62,57 +81,65 @@ extension ThreadEvent: WireCodable {
             writer.byte(0)
             preemption.encode(into: &writer)
             report.encode(into: &writer)
-        case .loops(let preemption):
-            writer.byte(1)
-            preemption.encode(into: &writer)
+        case .timedOut(let timeout):
+            writer.tag(1, text: timeout.title)
+            for number in [timeout.length, timeout.excess] { writer.integer(number) }
         case .sample(let sample):
             writer.tag(2, text: sample.program)
             for number in [sample.process, sample.thread, sample.calls, sample.address] { writer.integer(number) }
             writer.byte(sample.origin.rawValue)
             writer.flag(sample.isAlone)
+            for number in [sample.time, sample.timeout] { writer.integer(number) }
+            writer.flag(sample.isSend)
         case .stalled(let isCertain): writer.tag(3, isCertain ? 1 : 0)
         case .described(let report):
             writer.byte(4)
             report.encode(into: &writer)
         case .dumps(let process): writer.tag(5, process)
-        case .hangs(let text): writer.tag(7, text: text)
-        case .computes(let preemption):
+        case .needsCounter(let counter, let isUrgent):
             writer.byte(6)
-            preemption.encode(into: &writer)
+            counter.encode(into: &writer)
+            writer.flag(isUrgent)
+        case .endless(let report):
+            writer.byte(7)
+            report.encode(into: &writer)
+        case .computes: writer.byte(8)
         }
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         switch try reader.byte() {
         case 0: self = try .preempted(Preemption(from: &reader), ThreadReport(from: &reader))
-        case 1: self = .loops(try Preemption(from: &reader))
+        case 1: self = try .timedOut(Timeout(title: reader.text(), length: reader.integer(), excess: reader.integer()))
         case 2:
             self = try .sample(
                 CodeSample(
                     program: reader.text(), process: reader.integer(), thread: reader.integer(),
-                    calls: reader.integer(), address: reader.integer(), origin: reader.choice(), isAlone: reader.flag())
-            )
+                    calls: reader.integer(), address: reader.integer(), origin: reader.choice(), isAlone: reader.flag(),
+                    time: reader.integer(), timeout: reader.integer(), isSend: reader.flag()))
         case 3: self = .stalled(isCertain: try reader.integer() == 1)
         case 4: self = .described(try ThreadReport(from: &reader))
         case 5: self = .dumps(process: try reader.integer())
-        case 7: self = .hangs(try reader.text())
-        case _: self = .computes(try Preemption(from: &reader))
+        case 6: self = try .needsCounter(Counter(from: &reader), isUrgent: reader.flag())
+        case 7: self = .endless(try ThreadReport(from: &reader))
+        case _: self = .computes
         }
     }
 }
 
 extension ThreadReport: WireCodable {
     package func encode(into writer: inout WireWriter) {
-        for number in [id, processID] { writer.integer(number) }
+        for value in [id, processID, number] { writer.integer(value) }
         for text in [title, activity] { writer.text(text) }
-        writer.integer(time)
+        for value in [time, calls] { writer.integer(value) }
         writer.text(file)
         writer.integer(offset)
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         try self.init(
-            id: reader.integer(), processID: reader.integer(), title: reader.text(), activity: reader.text(),
-            time: reader.integer(), file: reader.text(), offset: reader.integer())
+            id: reader.integer(), processID: reader.integer(), number: reader.integer(), title: reader.text(),
+            activity: reader.text(),
+            time: reader.integer(), calls: reader.integer(), file: reader.text(), offset: reader.integer())
     }
 }

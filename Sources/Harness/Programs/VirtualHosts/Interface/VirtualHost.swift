@@ -19,7 +19,7 @@ package struct VirtualHost: Sendable {
     package mutating func step(_ request: HostRequest) -> HostResponse {
         defer { position += 1 }
         if let response = shared.response(to: request, at: position, settings) { return response }
-        guard let copy = SharedHost(repeating: shared.steps(before: position), settings) else {
+        guard let copy = SharedHost(repeating: shared, before: position, settings) else {
             return HostResponse(events: [.failed("its programs did not repeat their past, so they cannot be copied")])
         }
         shared = copy

@@ -19,7 +19,7 @@ enum Errno {
 
 enum Signal {
     static let kill: Int = 9, segmentationFault: Int = 11, pipe: Int = 13, alarm: Int = 14, terminate: Int = 15
-    static let virtualAlarm: Int = 26, profile: Int = 27
+    static let illegalInstruction: Int = 4, virtualAlarm: Int = 26, profile: Int = 27
     static let child: Int = 17, resume: Int = 18, stop: Int = 19, quit: Int = 3, trap: Int = 5, abort: Int = 6
     /// `SIGCHLD`, `SIGCONT`, `SIGURG` and `SIGWINCH`.
     static let ignoredByDefault: Int = bit(17) | bit(18) | bit(23) | bit(28)
@@ -82,6 +82,10 @@ enum PathFlag {
     static let noFollow: Int = 0x100, emptyPath: Int = 0x1000
 }
 
+enum MountFlag {
+    static let bind: Int = 0x1000, recursive: Int = 0x4000, makePrivate: Int = 0x4_0000
+}
+
 enum MemoryFlag {
     static let writable: Int = 2, shared: Int = 1, anonymous: Int = 0x20
 }
@@ -142,7 +146,7 @@ enum Trace {
     static let resume: Int = 7, getRegisters: Int = 12, detach: Int = 17, resumeUntilCall: Int = 24
     static let setOptions: Int = 0x4200, getEventMessage: Int = 0x4201, peekSignals: Int = 0x4209
     static let getSignalMask: Int = 0x420a, setSignalMask: Int = 0x420b, getCallInformation: Int = 0x420e
-    static let singleStep: Int = 9, getVectorRegisters: Int = 14, getSignalInformation: Int = 0x4202
+    static let singleStep: Int = 9, setRegisters: Int = 13, getSignalInformation: Int = 0x4202
     /// Marks the stops at calls, follows forks, threads and `exec`, obeys the filter, and kills with the tracer.
     static let options: Int = 0x10_009f
     static let forkEvent: Int = 1, vforkEvent: Int = 2, cloneEvent: Int = 3, execEvent: Int = 4, filterEvent: Int = 7

@@ -9,6 +9,7 @@ struct FileStatus {
     let id: FileID
     let kind: FileKind
     let permissions: Int
+    let owner: Owner
     let linkCount: Int
     let size: Int
     /// The major and minor number of a device.
@@ -24,6 +25,7 @@ struct FileStatus {
         linkCount = words[2]
         kind = FileKind(rawValue: words[3] >> 12 & 15) ?? .other
         permissions = words[3] & 0o7777
+        owner = Owner(user: words[3] >> 32 & 0xffff_ffff, group: words[4] & 0xffff_ffff)
         deviceNumber = words[5]
         size = words[6]
         modificationDate = words[11] &* Time.second &+ words[12]

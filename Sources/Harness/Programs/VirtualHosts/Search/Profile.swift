@@ -8,6 +8,7 @@ package struct Profile: Sendable {
         var isAlone: Bool = true
         /// By the raw value of their origin.
         var samples: [[CodeSample]] = CodeSample.Origin.allCases.map { _ in [] }
+        var callSamples: [CodeSample] = []
 
         subscript(origin: CodeSample.Origin) -> [CodeSample] { samples[Int(origin.rawValue)] }
     }
@@ -18,12 +19,26 @@ package struct Profile: Sendable {
         var threads: [Thread] = []
     }
 
+    /// The compilers, build tools and test runners that are programs of their own; a delay there tests nothing.
+    private static let tools: Set<Substring> = Set(
+        """
+        ar as asm buildid cargo cc cc1 cc1plus cgo clang clang__ cmake collect2 compile ctest c__ gcc gmake go g__ javac \
+        ld ld.gold ld.lld link make ninja rust-lld rustc rustdoc rustup swift swift-build swift-driver swift-frontend \
+        swift-test swiftc test2json vet
+        """.split(separator: " "))
+
     /// Runtimes start other threads with another number.
     let processorCount: Int
     /// The virtual nanoseconds that the run took.
     package var duration: Int = 0
     /// In the order of their first samples.
     private(set) var processes: [Process] = []
+
+    /// Those that are no tools, unless all are.
+    var testedProcesses: [Process] {
+        let tested: [Process] = processes.filter { !Self.tools.contains($0.program[...]) }
+        return tested.isEmpty ? processes : tested
+    }
 
     package init(processorCount: Int) { self.processorCount = processorCount }
 
@@ -42,6 +57,10 @@ extension Profile.Thread {
         // The start of an interpreter would drown what follows.
         if isAlone, !sample.isAlone { (isAlone, callsAlone, samples) = (false, calls, [samples[0], [], []]) }
         calls = max(calls, sample.calls)
-        if sample.address != 0 { samples[Int(sample.origin.rawValue)].append(sample) }
+        if sample.address == 0 {
+            callSamples.append(sample)
+        } else {
+            samples[Int(sample.origin.rawValue)].append(sample)
+        }
     }
 }

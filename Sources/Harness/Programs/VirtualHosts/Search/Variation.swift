@@ -2,8 +2,11 @@
 package struct Variation: Equatable, Sendable {
     package var processorCount: Int = 1
     /// The date at time 0, in nanoseconds since 1970.
-    package var date: Int = HostConditions().epoch
+    package var date: Int
     package var preemptions: [Preemption] = []
+    package var counters: [Counter] = []
+    /// See ``RecordedHost/isSettled``.
+    package var isSettled: Bool = false
 
-    package init() {}
+    package init(date: Int) { self.date = date }
 }

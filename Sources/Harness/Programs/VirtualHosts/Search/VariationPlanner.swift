@@ -6,16 +6,14 @@ package struct VariationPlanner: Sendable {
     package var processorCount: Int?
     package var date: Int?
     package var preemptions: [Preemption]?
-    /// The earliest date of a range; on a real machine, no file is from the future.
-    package var earliestDate: Int = Variation().date
+    package var counters: [Counter]?
+    /// The date of a calm run, and the earliest of all; on a real machine, no file is from the future.
+    package let today: Int
     /// The most nanoseconds by which the threads of one run are late in total.
     package var delayLimit: Int = 2 * Time.second
 
-    /// The time slices of the loops that earlier runs have met.
-    package private(set) var loops: [Preemption] = []
-    /// The pauses in long computations that earlier runs have needed.
-    private var pauses: [Preemption] = []
-    private var hasManyComputations: Bool = false
+    /// The counters that earlier runs have needed, which later ones have from their start.
+    private var knownCounters: [Counter] = []
     private var profiles: [Profile] = []
 
     /// One in so many seeds takes samples; those of a short run cost as much as the run itself.
@@ -24,41 +22,24 @@ package struct VariationPlanner: Sendable {
     /// Most delays stay below the 100 ms of a throttled container, and the shortest lets others make a few calls.
     private static let usualDelays: (shortest: Int, longest: Int) = (20 * Time.microsecond, 100 * Time.millisecond)
 
-    /// Each pause that a run lacks costs a new start, and a debug register.
-    package static let pauseLimit: Int = 2
-
-    package init() {}
+    package init(today: Int) { self.today = today }
 
     package var mayPreempt: Bool { preemptions == nil && delayLimit >= Self.usualDelays.shortest }
-
-    /// Whether a run should start again with a pause in a long computation; see ``ThreadEvent/computes(_:)``.
-    package var pausesComputations: Bool { mayPreempt && !hasManyComputations }
-
-    /// Takes the pauses that a run has needed; a later seed may meet them too early, so they count as delays.
-    package mutating func add(pauses needed: [Preemption], areEnough: Bool) {
-        let limit: Int = 2 * Self.pauseLimit
-        for pause in needed where pause.delay ?? 0 <= delayLimit / (2 * limit) {
-            pauses.removeAll { ($0.program, $0.process, $0.thread) == (pause.program, pause.process, pause.thread) }
-            pauses = (pauses + [pause]).suffix(limit)
-        }
-        if !areEnough { hasManyComputations = true }
-    }
 
     package mutating func add(_ profile: Profile) {
         if !profile.processes.isEmpty { profiles = (profiles + [profile]).suffix(Self.profileLimit) }
     }
 
-    /// Returns whether the loop has room in the debug registers, and leaves one for other preemptions.
-    package mutating func add(loop: Preemption) -> Bool {
-        guard !loops.contains(loop), loops.count < Preemption.addressLimit - 1 else { return loops.contains(loop) }
-        loops.append(loop)
-        return true
+    package mutating func add(_ needed: [Counter]) {
+        for var counter in needed where counter.isInFile {
+            counter.start = 0
+            knownCounters = knownCounters.filter { !$0.hasPlace(of: counter) } + [counter]
+        }
     }
 
-    /// - Parameter index: The position of the seed in its range; the first varies nothing.
+    /// - Parameter index: The position of the seed in its range; the first is calm, and varies nothing.
     package func plan(seed: UInt64, index: UInt64) -> (variation: Variation, takesSamples: Bool) {
-        var (random, variation) = (RandomStream(seed: seed, purpose: 7), Variation())
-        variation.date = earliestDate
+        var (random, variation) = (RandomStream(seed: seed, purpose: 7), Variation(date: today))
         if index > 0 { variation.processorCount = random.element(of: [1, 2, 2, 4, 4, 8]) }
         let takesSamples: Bool = mayPreempt && (index < 3 || index % Self.samplingPeriod == 0)
         if mayPreempt, !takesSamples, !profiles.isEmpty {
@@ -66,12 +47,13 @@ package struct VariationPlanner: Sendable {
             (variation.processorCount, variation.preemptions) = (profile.processorCount, preemptions(profile, &random))
         }
         if index > 0, random.number(below: 2) == 0 {
-            let delays: Int = variation.preemptions.map { $0.delay ?? 0 }.max() ?? 0
+            let delays: Int = variation.preemptions.map(\.delay).max() ?? 0
             variation.date = randomDate(&random, lasting: (profiles.last?.duration ?? 0) + delays)
         }
         variation.processorCount = processorCount ?? variation.processorCount
         variation.date = date ?? variation.date
-        variation.preemptions = loops + pauses + (preemptions ?? variation.preemptions)
+        variation.preemptions = preemptions ?? variation.preemptions
+        (variation.counters, variation.isSettled) = (counters ?? knownCounters, counters != nil)
         return (variation, takesSamples)
     }
 
@@ -87,16 +69,18 @@ package struct VariationPlanner: Sendable {
         let lead: Int = 1 + random.number(below: longest / Time.microsecond)
         var date: Int = (yearStart + end) * Time.second - lead * Time.microsecond
         // The calendar repeats after a leap year.
-        while date < earliestDate { date += (4 * 365 + 1) * day * Time.second }
+        while date < today { date += (4 * 365 + 1) * day * Time.second }
         return date
     }
 
     private func preemptions(_ profile: Profile, _ random: inout RandomStream) -> [Preemption] {
-        let kind: Int = random.number(below: 4)
-        let breakpointCount: Int = kind == 0 ? 0 : Preemption.addressLimit - loops.count
+        let kind: Int = random.number(below: 6)
+        if kind == 4, let aimed = profile.delayPastTimeout(limit: delayLimit, &random) { return [aimed] }
+        if kind == 5, case let aimed = delaysAfterSends(profile, &random), !aimed.isEmpty { return aimed }
+        let breakpointCount: Int = kind == 0 ? 0 : Preemption.addressLimit
         let lateCount: Int = kind < 2 ? random.magnitude(1, kind == 0 ? 64 : 4) : 0
-        let longest: Int = random.number(below: 8) == 0 ? delayLimit : min(delayLimit, Self.usualDelays.longest)
-        var (chosen, budget): ([Preemption], Int) = ([], pauses.reduce(delayLimit) { $0 - ($1.delay ?? 0) })
+        let longest: Int = random.number(below: 4) == 0 ? delayLimit : min(delayLimit, Self.usualDelays.longest)
+        var (chosen, budget): ([Preemption], Int) = ([], delayLimit)
         let process: Profile.Process = Self.process(of: profile, &random)
         for index in 0..<breakpointCount + lateCount where budget >= Self.usualDelays.shortest {
             let (least, most) = (Self.usualDelays.shortest / Time.microsecond, min(longest, budget) / Time.microsecond)
@@ -118,10 +102,20 @@ package struct VariationPlanner: Sendable {
         return chosen
     }
 
+    private func delaysAfterSends(_ profile: Profile, _ random: inout RandomStream) -> [Preemption] {
+        let count: Int = random.magnitude(1, 8)
+        let longest: Int = min(delayLimit / count, Self.usualDelays.longest)
+        return (0..<count).compactMap { _ in
+            let delay: Int = random.magnitude(10 * Self.usualDelays.shortest, longest)
+            return profile.delayAfterSend(by: delay, &random)
+        }
+    }
+
     /// Prefers processes with several threads, and late ones, because a test runs after the tools that build it.
     private static func process(of profile: Profile, _ random: inout RandomStream) -> Profile.Process {
-        let threaded: [Profile.Process] = profile.processes.filter { $0.threads.contains { $0.number > 1 } }
-        let all: [Profile.Process] = threaded.isEmpty || random.number(below: 8) == 0 ? profile.processes : threaded
+        let tested: [Profile.Process] = profile.testedProcesses
+        let threaded: [Profile.Process] = tested.filter { $0.threads.contains { $0.number > 1 } }
+        let all: [Profile.Process] = threaded.isEmpty || random.number(below: 8) == 0 ? tested : threaded
         return random.number(below: 2) == 0 ? all[all.count - 1] : random.element(of: all)
     }
 
@@ -162,12 +156,12 @@ package struct VariationPlanner: Sendable {
 }
 
 extension RandomStream {
-    fileprivate mutating func element<Elements: RandomAccessCollection>(of elements: Elements) -> Elements.Element {
+    mutating func element<Elements: RandomAccessCollection>(of elements: Elements) -> Elements.Element {
         elements[elements.index(elements.startIndex, offsetBy: number(below: elements.count))]
     }
 
     /// Prefers the last elements, because what comes last is more likely a test than the start of its runtime.
-    fileprivate mutating func late<Elements: RandomAccessCollection>(of elements: Elements) -> Elements.Element {
+    mutating func late<Elements: RandomAccessCollection>(of elements: Elements) -> Elements.Element {
         element(of: elements.suffix(number(below: 2) == 0 ? elements.count : magnitude(1, elements.count)))
     }
 }

@@ -10,7 +10,7 @@ package enum HostServer {
 
     /// The namespaces of mounts, host names, IPC, processes and the network.
     private static let namespaces: Int = 0x6c02_0000
-    private static let userNamespace: Int = 0x1000_0000
+    private static let userNamespace: Int = 0x1000_0000, mountNamespace: Int = 0x2_0000
     /// The milliseconds for which an exit waits for hosts to end; one that was never closed does not.
     private static let exitWait: Int = 100
 
@@ -25,6 +25,11 @@ package enum HostServer {
         system(.setpriority, 0, 0, nicenessBase - system(.getpriority, 0, system(.getppid)))
         while let socket = Descriptor(mesh_receive_descriptor(3)) {
             reapTracers()
+            let isolation: Int = Int.reading { system(.read, 3, $0, 8) }.word
+            guard isolation == 0 else {
+                if system(.fork) == 0 { forkTracer(Channel(socket), within: isolation) }
+                continue
+            }
             var owner: Owner? = Owner(user: system(.geteuid), group: system(.getegid))
             var id = system(.clone, namespaces | userNamespace | Signal.child)
             if id < 0, owner?.user == 0 {
@@ -35,6 +40,17 @@ package enum HostServer {
             system(.write, 3, [id], 8)
         }
         for _ in 0..<exitWait where reapTracers() { system(.nanosleep, [0, Time.millisecond], 0) }
+        system(.exit_group, 0)
+    }
+
+    /// Makes a sibling that sees the files of an ``Isolation``, and ends this process.
+    private static func forkTracer(_ channel: Channel, within isolation: Int) {
+        let (handle, sameParent) = (system(.pidfd_open, isolation), 0x8000)
+        var id: Int = system(.setns, handle, userNamespace | mountNamespace)
+        if id < 0 { id = system(.setns, handle, mountNamespace) }
+        if id == 0 { id = system(.clone, namespaces | sameParent | Signal.child) }
+        if id == 0 { runTracer(channel, nil) }
+        system(.write, 3, [id], 8)
         system(.exit_group, 0)
     }
 
@@ -71,7 +87,7 @@ package enum HostServer {
         do throws(SetupError) {
             let tracer = try Tracer(settings, owner)
             mesh_catch_alarms()
-            tracer.restartTimer()
+            if settings.hiddenSockets == nil { tracer.restartTimer() }
             channel.send(HostResponse())
             while let request: HostRequest = channel.receive() {
                 if request.actions.contains(.reuseSetup), let folder = channel.receiveDescriptor() {
@@ -86,8 +102,8 @@ package enum HostServer {
     }
 }
 
-/// The user who runs `mesh`.
-struct Owner {
+/// The user who runs `mesh`, or who owns a file.
+struct Owner: Equatable {
     var user: Int
     var group: Int
 }

@@ -3,7 +3,6 @@
 /// A host with a disk sees the files of the machine, or of its image, read-only. It writes to its disk, and to memory
 /// that a power failure erases.
 struct Mounts {
-    private static let bind: Int = 0x1000, recursive: Int = 0x4000, makePrivate: Int = 0x4_0000
     /// The upper layers of all overlays, and what the kernel needs beside each.
     private static let layers: String = "/run/mesh/layers"
 
@@ -21,17 +20,26 @@ struct Mounts {
 
     init(_ settings: HostSettings) throws(SetupError) {
         self.settings = settings
-        try SetupError.check(system(.mount, 0, "/", 0, Self.recursive | Self.makePrivate), "make the mounts private")
-        if settings.image == nil { try coverConfiguration() }
+        try SetupError.check(
+            system(.mount, 0, "/", 0, MountFlag.recursive | MountFlag.makePrivate), "make the mounts private")
+        if settings.hasDisk, settings.image == nil { try coverConfiguration() }
         if settings.hasDisk { try mountDisk() }
         if !settings.privateFolders.isEmpty {
-            // Copying the initial files needs the rest of /proc.
+            try Self.setReadOnly(true, "/")
+            // The overlays are named through the rest of /proc.
             try Self.mountMemory(at: "/proc/sys")
             try Overlays.mount(settings, in: "/proc/sys")
             Self.unmount("/proc/sys")
         }
-        let withoutProgramsAndDevices = 14
-        try SetupError.check(system(.mount, "proc", "/proc", "proc", withoutProgramsAndDevices), "mount /proc")
+        if let sockets = settings.hiddenSockets {
+            // Its processes keep the ids that they have on the machine.
+            try? Self.setReadOnly(false, "/proc")
+            for path in sockets { system(.mount, "/dev/null", path, 0, MountFlag.bind) }
+        } else {
+            if !settings.hasDisk { try coverConfiguration() }
+            let withoutProgramsAndDevices = 14
+            try SetupError.check(system(.mount, "proc", "/proc", "proc", withoutProgramsAndDevices), "mount /proc")
+        }
         let folder = settings.hasDisk ? HostSettings.diskFolder : settings.folder
         try SetupError.check(system(.chdir, folder), "enter \(folder)")
         guard settings.hasDisk else { return }
@@ -45,7 +53,7 @@ struct Mounts {
         try Self.mountMemory(at: "/proc")
         for (name, text) in settings.configuration {
             Path("/proc/\(name)").write(text)
-            let result = system(.mount, "/proc/\(name)", "/etc/\(name)", 0, Self.bind)
+            let result = system(.mount, "/proc/\(name)", "/etc/\(name)", 0, MountFlag.bind)
             if name == "hosts" { try SetupError.check(result, "cover /etc/hosts") }
         }
         Self.unmount("/proc")
@@ -55,16 +63,13 @@ struct Mounts {
 
     private mutating func mountDisk() throws(SetupError) {
         try SetupError.check(system(.chdir, settings.folder), "enter \(settings.folder)")
-        let (wholeTree, readOnly) = (0x8000, [1, 0, 0, 0])
-        try SetupError.check(
-            system(.mount_setattr, OpenFlag.workingDirectory, "/", wholeTree, readOnly, 8 * readOnly.count),
-            "make the file system read-only")
+        try Self.setReadOnly(true, "/")
         if let image = settings.image { try enter(image) }
         try Self.mountMemory(at: "/run")
         for folder in ["/run/mesh", HostSettings.diskFolder, HostSettings.filesFolder, Self.layers] {
             system(.mkdir, folder, 0o755)
         }
-        let result = system(.mount, ".", HostSettings.filesFolder, 0, Self.bind | Self.recursive)
+        let result = system(.mount, ".", HostSettings.filesFolder, 0, MountFlag.bind | MountFlag.recursive)
         try SetupError.check(result, "mount \(settings.folder)")
         let size = settings.capacity > 0 ? ",size=\(settings.capacity)" : ""
         try Self.mountMemory(at: HostSettings.diskFolder, options: "mode=700" + size)
@@ -75,7 +80,7 @@ struct Mounts {
 
     private mutating func enter(_ image: String) throws(SetupError) {
         func lend(_ source: Path, as target: String) throws(SetupError) {
-            let result = system(.mount, source, image + target, 0, Self.bind | Self.recursive)
+            let result = system(.mount, source, image + target, 0, MountFlag.bind | MountFlag.recursive)
             try SetupError.check(result, "mount \(target) in the image")
         }
         for folder in ["/dev", "/sys"] { try lend("\(folder)", as: folder) }
@@ -108,7 +113,7 @@ struct Mounts {
                 Self.unmount(volume.bytes.text)
             }
             for folder in [volume, volume.onDisk] { FileTree.makeFolders(folder) }
-            try SetupError.check(system(.mount, volume.onDisk, volume, 0, Self.bind), "mount \(volume.bytes.text)")
+            try SetupError.check(system(.mount, volume.onDisk, volume, 0, MountFlag.bind), "mount \(volume.bytes.text)")
         }
     }
 
@@ -123,34 +128,12 @@ struct Mounts {
             if folder == "/etc" { for (name, text) in settings.configuration { Path("\(upper)/\(name)").write(text) } }
             let options = "lowerdir=\(folder),upperdir=\(upper),workdir=\(work),userxattr"
             if system(.mount, "overlay", folder, "overlay", 0, options) < 0 {
-                try imitateOverlay(of: folder, with: upper)
+                try Overlays.imitate(over: folder, with: upper)
             }
         }
         for folder in plainMemory { try? Self.mountMemory(at: folder) }
         if settings.image != nil { FileTree.copyContent(of: "\(ImageLayout.run)", to: "/run") }
         try mountVolumes()
-    }
-
-    /// The kernel refuses to cover a folder with a mount in it, so each of its entries is mounted by itself.
-    private func imitateOverlay(of folder: String, with upper: String) throws(SetupError) {
-        guard let real = Descriptor(opening: "\(folder)") else { return }
-        defer { withExtendedLifetime(real) {} }
-        try SetupError.check(system(.mount, upper, folder, 0, Self.bind), "cover \(folder)")
-        for name in FileTree.names(in: real.path) {
-            let (source, target) = (real.path / name, "\(folder)" / name)
-            guard FileStatus(path: target, followsLinks: false) == nil else { continue }
-            switch FileStatus(path: source, followsLinks: false)?.kind {
-            case .directory?: system(.mkdir, target, 0o755)
-            case .regular?: target.write("")
-            case .link?:
-                system(.symlink, source.target, target)
-                continue
-            case _: continue
-            }
-            let result = system(.mount, source, target, 0, Self.bind | Self.recursive)
-            // Another program may have removed it by now.
-            if result != Errno.noEntry { try SetupError.check(result, "keep \(target.bytes.text) visible") }
-        }
     }
 
     /// Forgets what a power failure erases outside the disk.
@@ -196,8 +179,16 @@ struct Mounts {
     /// Whether a file with this real name comes from the machine, and so may differ on another one.
     func isInput(_ name: Path) -> Bool {
         if name.bytes.starts(with: HostSettings.filesFolder.utf8) { return true }
-        return settings.image == nil && name.isAbsolute && !name.bytes.starts(with: "/run/".utf8)
+        return settings.image == nil && name.isAbsolute && !(settings.hasDisk && name.bytes.starts(with: "/run/".utf8))
             && !settings.configuration.contains { name == "/etc/\($0.name)" }
+    }
+
+    /// Applies to a mount and to all below it.
+    private static func setReadOnly(_ isReadOnly: Bool, _ folder: String) throws(SetupError) {
+        let (wholeTree, change): (Int, [Int]) = (0x8000, isReadOnly ? [1, 0, 0, 0] : [0, 1, 0, 0])
+        try SetupError.check(
+            system(.mount_setattr, OpenFlag.workingDirectory, folder, wholeTree, change, 8 * change.count),
+            "make the file system read-only")
     }
 
     private static func mountMemory(at folder: String, options: String = "mode=1777") throws(SetupError) {

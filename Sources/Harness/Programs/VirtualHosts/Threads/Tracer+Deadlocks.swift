@@ -26,7 +26,7 @@ extension Tracer {
         guard isOld(lastActivity) else { return }
         let waiting: [TracedThread] = threads.filter { $0.wait != nil && now - $0.lastCallTime >= Self.stall.time }
         func remaining(_ thread: TracedThread) -> Int { thread.call.deadline.map { clock.time(of: $0) - now } ?? .max }
-        let hasStuckThread: Bool = waiting.contains { $0.call.number == .futex || !$0.idleRound.isEmpty }
+        let hasStuckThread: Bool = waiting.contains { $0.call.number == .futex }
         if hasStuckThread, waiting.allSatisfy({ remaining($0) > Self.longestTimeout }) {
             events.append(.threads(.stalled(isCertain: hasCycle)))
         }
@@ -69,7 +69,6 @@ extension Tracer {
 
     private func activity(of thread: TracedThread) -> String {
         guard let wait = thread.wait else { return "can run" }
-        guard thread.idleRound.isEmpty else { return "spins until another thread changes its memory" }
         if let (other, isJoined) = awaitedThread(of: thread) {
             let holder: String = other === thread ? "it" : "thread \(other.number)"
             return isJoined ? "waits for the end of \(holder)" : "waits for a mutex that \(holder) holds"
@@ -82,7 +81,7 @@ extension Tracer {
             case .lastExit: "for the other threads to end"
             case .nothing where thread.call.deadline != nil: "for a timer"
             case .nothing, .signal: "for a signal"
-            case .memory, .anything, .fileLock, .sync: "in \(thread.callText)"
+            case .anything, .fileLock, .sync: "in \(thread.callText)"
             }
         return "waits \(subject)" + (thread.call.deadline == nil || subject == "for a timer" ? "" : ", with a timeout")
     }

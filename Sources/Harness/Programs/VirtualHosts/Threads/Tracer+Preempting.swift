@@ -28,16 +28,16 @@ extension Tracer {
         programCounts[process.program, default: 0] += 1
         (process.number, process.code) = (programCounts[process.program] ?? 1, CodeMap())
         process.plans = preemptions.filter { $0.concerns(process) }.map(Plan.init)
+        (process.patches, process.survey) = (
+            Patches(awaited: counters.filter { $0.program == process.program }), Survey()
+        )
         process.threadCount = process.threads.count
         for thread in process.threads { (thread.number, thread.callCount, thread.breakpoints) = (1, 0, []) }
     }
 
     func add(_ preemption: Preemption) {
         preemptions.append(preemption)
-        // Time slices get a debug register first.
-        for process in processes where preemption.concerns(process) {
-            process.plans.insert(Plan(preemption), at: preemption.delay == nil ? 0 : process.plans.count)
-        }
+        for process in processes where preemption.concerns(process) { process.plans.append(Plan(preemption)) }
     }
 
     /// Returns whether the thread is late now.
@@ -49,29 +49,32 @@ extension Tracer {
     }
 
     private func delay(_ thread: TracedThread, by preemption: Preemption) {
-        thread.lateUntil = now + (preemption.delay ?? 0)
-        if preemption.address != nil, preemption.delay ?? 0 >= Self.computation.pause {
-            thread.callsAtInterruption = thread.callCount
-        }
+        thread.lateUntil = now + preemption.delay
+        if thread.lateUntil > lateness.end { lateness = (thread.lateUntil, Time.millisecond) }
         events.append(.threads(.preempted(preemption, thread.report(at: now))))
         if preemption == settings.haltingPreemption { isHalted = true }
+    }
+
+    /// Reports a wait that has timed out while another thread is preempted, unless a longer one has.
+    func noteTimeout(of thread: TracedThread) {
+        guard case let length = now - thread.lastCallTime, length > lateness.timeout else { return }
+        lateness.timeout = length
+        events.append(.threads(.timedOut(Timeout(title: thread.title, length: length, excess: lateness.end - now))))
     }
 
     /// Sets the debug registers of a thread that is about to run.
     func setBreakpoints(of thread: TracedThread) {
         var addresses: [Int] = []
-        for plan in thread.process.plans where addresses.count < Preemption.addressLimit && isArmed(plan, in: thread) {
+        for plan in thread.process.plans where addresses.count < Preemption.addressLimit && plan.applies(to: thread) {
             if let address = plan.preemption.address, !addresses.contains(address) { addresses.append(address) }
+        }
+        if let counter = thread.process.patches.awaited.last, !addresses.contains(counter.address) {
+            addresses = addresses.prefix(Preemption.addressLimit - 1) + [counter.address]
         }
         set(breakpoints: addresses, of: thread)
     }
 
-    /// Time slices would only slow down a thread that is alone.
-    private func isArmed(_ plan: Plan, in thread: TracedThread) -> Bool {
-        plan.applies(to: thread) && (plan.preemption.delay != nil || threads.count > 1 || !timers.isEmpty)
-    }
-
-    private func set(breakpoints addresses: [Int], of thread: TracedThread) {
+    func set(breakpoints addresses: [Int], of thread: TracedThread) {
         guard addresses != thread.breakpoints else { return }
         let (firstRegister, control) = (848, 848 + 7 * 8)
         var (enabled, result) = (0, 0)
@@ -92,20 +95,15 @@ extension Tracer {
     /// Counts a hit of a breakpoint; with `done`, the thread's turn is over.
     func didHitBreakpoint(_ thread: TracedThread) -> StepResult {
         let process: TracedProcess = thread.process
+        armCounter(atBreakpointOf: thread)
         var due: Int?
         for index in process.plans.indices
-        where process.plans[index].preemption.address == thread[.rip] && isArmed(process.plans[index], in: thread) {
+        where process.plans[index].preemption.address == thread[.rip] && process.plans[index].applies(to: thread) {
             process.plans[index].remainingHits -= 1
             if process.plans[index].remainingHits <= 0 { due = due ?? index }
         }
         guard let due, !thread.isReadingClock else { return .refused }
-        let preemption: Preemption = process.plans[due].preemption
-        guard preemption.delay != nil else {
-            process.plans[due].remainingHits = preemption.hits
-            endSlice(of: thread)
-            return .done
-        }
-        process.plans.remove(at: due)
+        let preemption: Preemption = process.plans.remove(at: due).preemption
         var (remaining, result): (Int, StepResult) = (preemption.steps, .done)
         if remaining > 0 {
             set(breakpoints: [], of: thread)

@@ -6,6 +6,8 @@ struct Sampler {
     var count: Int = 0
     /// How many more instructions may be executed singly, at some microseconds each.
     var steps: Int = 4_000
+    /// How many more sends and timeouts may be reported.
+    var targets: Int = 20_000
 }
 
 /// Finding out which code the threads execute, which changes nothing about a run.
@@ -23,7 +25,7 @@ extension Tracer {
     ///
     /// An optimizer inlines callees with their loops, so the limit applies to each stretch of instructions seen before.
     private static let stepsPerFunction: Int = 100
-    private static let trapInstruction: UInt8 = 0xcc
+    private static let trapInstruction: UInt8 = CounterStub.trapInstruction
 
     /// Lets the timer interrupt the tracer's waits, and more often if a new thread is to be sampled.
     func restartTimer() {
@@ -64,6 +66,18 @@ extension Tracer {
         if !isAlone || thread.callCount % (4 * stride) == 0 {
             note(thread.codeAddressesOnStack, of: thread, after: thread.callCount - 1)
         }
+    }
+
+    /// Takes a call at which a delay is worth aiming: one that sends, or that waits with a timeout.
+    func sampleTarget(of thread: TracedThread) {
+        var target: CodeSample = sample(0, of: thread, after: thread.callCount)
+        target.timeout = thread.call.deadline.map { clock.time(of: $0) - now } ?? 0
+        target.isSend =
+            [.write, .writev, .sendto, .sendmsg, .sendmmsg].contains(thread.call.number)
+            && thread.file?.status.map { [.socket, .pipe].contains($0.kind) && streams.outputs[$0.id] == nil } == true
+        guard target.isSend || target.timeout >= Time.millisecond, sampler.targets > 0 else { return }
+        sampler.targets -= 1
+        events.append(.threads(.sample(target)))
     }
 
     /// Puts a trap at the start of each of the own functions of a program that has not run yet.
@@ -121,8 +135,9 @@ extension Tracer {
     /// Lets a library's function run freely, and follows its caller from where it returns.
     private func setTrap(afterCallAt call: Int, of thread: TracedThread) {
         let (process, next) = (thread.process, thread.readWord(thread[.rsp]))
-        guard (call + 1...call + MemoryOperand.longestInstruction).contains(next), process.functions.contains(next),
-            process.traps[next] == nil, let original = thread.read(next, 1).first, original != Self.trapInstruction
+        guard (call + 1...call + Instruction.longest).contains(next), process.functions.contains(next),
+            process.traps[next] == nil, !process.patches.overlaps(next..<next + 1),
+            let original = thread.read(next, 1).first, original != Self.trapInstruction
         else { return }
         process.traps[next] = original
         thread.replaceCode(at: next, with: Self.trapInstruction)
@@ -143,7 +158,7 @@ extension Tracer {
         return CodeSample(
             program: process.program, process: process.number, thread: thread.number, calls: calls, address: address,
             origin: process.functions.contains(address) ? .function : isLibrary ? .library : .interpreter,
-            isAlone: process.threadCount == 1)
+            isAlone: process.threadCount == 1, time: now)
     }
 }
 

@@ -33,9 +33,10 @@ extension Tracer {
         if isBlocked { system(.ptrace, Trace.setSignalMask, thread.id, 8, [mask & ~Signal.bit(Signal.trap)]) }
         defer { if isBlocked { system(.ptrace, Trace.setSignalMask, thread.id, 8, [mask]) } }
         while true {
-            let code: [UInt8] = thread.read(thread[.rip], MemoryOperand.longestInstruction)
+            let code: [UInt8] = thread.read(thread[.rip], Instruction.longest)
             guard !code.isEmpty, thread.signal == 0, !thread.isReadingClock else { return .refused }
-            guard continues(code) else { return .done }
+            // All threads share the word in which a stub keeps a register.
+            guard thread.process.patches.isInStub(thread[.rip]) || continues(code) else { return .done }
             // A trap of the sampler may have hidden the instruction.
             guard Self.mayStep([thread.process.traps[thread[.rip]] ?? code[0]] + code.dropFirst().prefix(1)) else {
                 return .refused

@@ -4,6 +4,9 @@ import CTracer
 struct ClockPage {
     /// Where the arguments are that the tracer adds to a program's call.
     static let scratchOffset: Int = 4_096 + 256
+    static let size: Int = 8_192
+    /// Where ``passes`` is; a ``CounterStub`` keeps a register in the next word.
+    static let passesOffset: Int = 4_096 + 64
     /// The monotonic clock of a host that has just booted; programs take 0 for a time that was never set.
     private static let bootTime: Int = 10 * Time.second
 
@@ -15,8 +18,9 @@ struct ClockPage {
     let memory: Buffer
 
     init(now: Int) throws(SetupError) {
-        segment = try SetupError.check(system(.shmget, 0, 8_192, 0o700), "make shared memory")
-        memory = Buffer(mapped: try SetupError.check(system(.shmat, segment), "attach shared memory"), count: 8_192)
+        segment = try SetupError.check(system(.shmget, 0, Self.size, 0o700), "make shared memory")
+        let address: Int = try SetupError.check(system(.shmat, segment), "attach shared memory")
+        memory = Buffer(mapped: address, count: Self.size)
         mesh_write_vdso(memory.address)
         self.now = now
         memory[Self.uptimeWord] = Self.bootTime - now
@@ -32,6 +36,12 @@ struct ClockPage {
     var limit: Int {
         get { memory[Self.limitWord] }
         nonmutating set { memory[Self.limitWord] = newValue }
+    }
+
+    /// How often the running thread may pass a ``Counter`` before it stops.
+    var passes: Int {
+        get { memory[Self.passesOffset / 8] }
+        nonmutating set { memory[Self.passesOffset / 8] = newValue }
     }
 
     /// The date at time 0.

@@ -5,16 +5,19 @@ struct StandardStreams {
     private(set) var outputs: [FileID: (command: Int, stream: HostEvent.Stream)] = [:]
     /// The pipe whose reads are answered from `pendingInput`, if the host asks for input.
     private(set) var requestedInput: FileID?
+    /// On a host with a disk: the input of the first command, an adapter, until that first reads it.
+    var unreadInput: FileID?
     var pendingInput: [UInt8] = []
     var hasInputEnded: Bool = false
 
     private let isInteractive: Bool
+    private let hasAdapter: Bool
     private var inputPipe: Descriptor?
     /// By command; a probe runs under one number again and again.
     private var openEnds: [Int: [Descriptor]] = [:]
 
     init(_ settings: HostSettings) {
-        isInteractive = settings.isInteractive
+        (isInteractive, hasAdapter) = (settings.isInteractive, settings.hasDisk)
         if settings.hasDisk, let status = FileStatus(path: "\(HostSettings.assertionsFile)") {
             outputs[status.id] = (0, .assertions)
         }
@@ -29,7 +32,7 @@ struct StandardStreams {
         outputs[ids[2]] = (command, .error)
         openEnds[command] = [pipes[1].0, pipes[2].0]
         if command == 0 {
-            inputPipe = pipes[0].1
+            (inputPipe, unreadInput) = (pipes[0].1, hasAdapter ? ids[0] : nil)
             inputPipe?.flags |= OpenFlag.nonblocking
         }
         if command == 0, isInteractive {
@@ -53,7 +56,7 @@ struct StandardStreams {
 }
 
 extension Tracer {
-    /// Opens ``HostSettings/assertionsFile`` on a host without a disk, where no such file exists.
+    /// Opens ``HostSettings/assertionsPath``.
     func openAssertions(_ thread: TracedThread) -> Int {
         let closeOnExec = 1
         let number = execute(thread, .memfd_create, [scratch([0], for: thread), closeOnExec])

@@ -23,6 +23,14 @@ final class TracedProcess {
     var number: Int = 0
     var threadCount: Int = 0
     var plans: [Plan] = []
+    var patches: Patches = Patches()
+    var survey: Survey = Survey()
+    /// Its real time in user mode at the last look, the part of that which looks have seen, and the time of its ticks.
+    var userTime: Int = 0
+    var spentTime: Int = 0
+    var countedTime: Int = 0
+    /// The ``spentTime`` before which its survey does not go on.
+    var nextSurvey: Int = 0
     var code: CodeMap = CodeMap()
     /// While samples are taken: its own functions, and the first byte of each, which a trap may have replaced.
     var functions: FunctionTable = FunctionTable()

@@ -1,5 +1,3 @@
-import MeshCore
-
 /// A system call of a thread, from its first stop until it has a result.
 struct PendingCall {
     let number: SystemCall?
@@ -88,12 +86,9 @@ final class TracedThread: Waiter {
     var lastCallTime: Int = 0
     /// The time before which it does not run.
     var lateUntil: Int = 0
-    /// Its ``callCount`` when it last had a long pause between two calls, or was reported for keeping it.
-    var callsAtInterruption: Int?
+    var meter: Meter = Meter()
     /// The addresses in its debug registers.
     var breakpoints: [Int] = []
-    /// If it has blocked in a loop: the ``registerDigest`` before each instruction of a round.
-    var idleRound: [UInt64] = []
     /// Whether the tracer has sent it a `SIGSTOP`, to look at it, that has yet to arrive.
     var isInterrupted: Bool = false
     private(set) var lastRequest: Int = Trace.resume
@@ -153,28 +148,18 @@ final class TracedThread: Waiter {
         return read(self[.timeout], Time.byteCount).time(unit: loadedCall == .select ? Time.microsecond : 1)
     }
 
-    func register(_ position: Int) -> Int { registers[position] }
-
-    /// A digest of the general registers, without what only tells how the thread has stopped.
-    var registerDigest: UInt64 {
-        let (flags, tracingFlags) = (18, 0x1_0100)
-        var digest: Digest = Digest()
-        for position in 0...Register.rsp.rawValue where position != Register.callNumber.rawValue {
-            digest.mix(position == flags ? registers[position] & ~tracingFlags : registers[position])
-        }
-        return digest.value
-    }
-
-    /// The registers of x87 and SSE.
-    var vectorRegisters: [UInt8] {
-        let state: Buffer = Buffer([UInt8](zeros: 512))
-        system(.ptrace, Trace.getVectorRegisters, id, 0, state)
-        return Array(state.prefix(416).dropFirst(32))
-    }
-
     func loadRegisters() {
         system(.ptrace, Trace.getRegisters, id, 0, registers)
         changedRegisters = 0
+    }
+
+    /// Returns a function that gives the thread its present registers again.
+    func saveRegisters() -> () -> Void {
+        let saved: [UInt8] = registers.prefix(Self.registersSize)
+        return { [self] in
+            system(.ptrace, Trace.setRegisters, id, 0, saved)
+            loadRegisters()
+        }
     }
 
     /// Loads only the registers of a call at which the filter has stopped, which takes half as long.
@@ -254,8 +239,9 @@ final class TracedThread: Waiter {
     }
 
     /// The path by which the tracer reaches what the thread names relative to a directory.
-    func resolve(_ address: Int, in directory: Int) -> Path {
-        let path = readPath(address)
+    func resolve(_ address: Int, in directory: Int) -> Path { resolve(readPath(address), in: directory) }
+
+    func resolve(_ path: Path, in directory: Int) -> Path {
         guard !path.isAbsolute else {
             // These would name the descriptors of the tracer.
             for prefix in ["/proc/self/fd/", "/dev/fd/"] where path.bytes.starts(with: prefix.utf8) {

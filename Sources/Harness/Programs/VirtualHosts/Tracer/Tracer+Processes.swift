@@ -73,6 +73,7 @@ extension Tracer {
         (process.name, process.clockAddress) = (parent.process.name, parent.process.clockAddress)
         (process.functions, process.traps) = (parent.process.functions, parent.process.traps)
         add(thread: id, to: process)
+        process.patches = parent.process.patches
         guard isVfork else { return }
         process.vforkParent = parent
         (parent.call, parent.wait) = (PendingCall(number: .vfork), .vfork)
@@ -111,26 +112,37 @@ extension Tracer {
         thread.resume(Trace.resumeUntilCall)
         guard waitForStop(of: thread) != nil else { return 0 }
         thread.loadRegisters()
+        let (executable, replacing) = (0x8000, 0x4000)
+        return injecting(into: thread) { call in
+            if processor.canTrap { _ = call(.arch_prctl, Processor.trapping) }
+            let address: Int = call(.shmat, [clock.segment, vdso, executable | replacing])
+            return address < 0 ? call(.shmat, [clock.segment, 0, executable]) : address
+        }
+    }
+
+    /// Makes calls in the name of a thread that is between two instructions, and whose registers are loaded.
+    func injecting<Result>(into thread: TracedThread, _ body: (_ call: (SystemCall, [Int]) -> Int) -> Result) -> Result
+    {
         let (entry, mask) = (thread[.rip], thread.peek(Trace.getSignalMask, 8) ?? 0)
-        let code = thread.peek(Trace.peekText, entry) ?? 0
-        let (callInstruction, executable, replacing) = (0x050f, 0x8000, 0x4000)
+        let (code, callInstruction) = (thread.peek(Trace.peekText, entry) ?? 0, 0x050f)
+        let (restoreRegisters, pending, breakpoints) = (thread.saveRegisters(), thread.call, thread.breakpoints)
         system(.ptrace, Trace.setSignalMask, thread.id, 8, [-1])
         system(.ptrace, Trace.pokeText, thread.id, entry, callInstruction)
-        func inject(_ call: SystemCall, _ arguments: [Int]) -> Int {
-            thread[.rax] = call.rawValue
+        set(breakpoints: [], of: thread)
+        defer {
+            system(.ptrace, Trace.pokeText, thread.id, entry, code)
+            system(.ptrace, Trace.setSignalMask, thread.id, 8, [mask])
+            restoreRegisters()
+            set(breakpoints: breakpoints, of: thread)
+            thread.call = pending
+        }
+        return body { call, arguments in
+            (thread[.rax], thread[.rip]) = (call.rawValue, entry)
             thread.resume(Trace.resumeUntilCall)
             guard waitForStop(of: thread) != nil else { return 0 }
             thread.loadRegisters()
-            defer { thread[.rip] = entry }
             return execute(thread, call, arguments)
         }
-        if processor.canTrap { _ = inject(.arch_prctl, Processor.trapping) }
-        var address = inject(.shmat, [clock.segment, vdso, executable | replacing])
-        if address < 0 { address = inject(.shmat, [clock.segment, 0, executable]) }
-        system(.ptrace, Trace.pokeText, thread.id, entry, code)
-        system(.ptrace, Trace.setSignalMask, thread.id, 8, [mask])
-        thread[.rax] = 0
-        return address
     }
 
     /// Lets the kernel run a call that cannot block in place of the present one, and returns its result.
@@ -165,6 +177,7 @@ extension Tracer {
         // The kernel finds one thread at once. But it reports the end of a main thread, and an `exec`, only after the
         // ends of all others.
         var awaited: Int = thread.mayEndOthers ? -1 : thread.id
+        blockedSince = nil
         while thread.isAlive {
             guard let (id, status) = nextStatus(of: awaited) else {
                 awaited = -1

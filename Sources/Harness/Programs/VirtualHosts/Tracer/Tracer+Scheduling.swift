@@ -72,10 +72,7 @@ extension Tracer {
     }
 
     /// Notes that a thread may change memory, or do something else without a stop.
-    func noteProgress() {
-        for thread in queues.spinning { thread.wait = nil }
-        queues.retrying.noteStep(at: now)
-    }
+    func noteProgress() { queues.retrying.noteStep(at: now) }
 
     /// Lets the threads run whose waits have ended.
     private func wakeThreads() {
@@ -85,7 +82,10 @@ extension Tracer {
             mayHaveChangedFiles = true
             queues.retrying.noteStep(at: now)
         }
-        while let thread = queues.deadlines.takeDue(at: now, epoch: clock.epoch) { thread.wait = nil }
+        while let thread = queues.deadlines.takeDue(at: now, epoch: clock.epoch) {
+            if lateness.end > now { noteTimeout(of: thread) }
+            thread.wait = nil
+        }
         if queues.retrying.deadline <= now { queues.retrying.wakeFirst(at: now) }
         guard mayHaveChangedFiles else { return }
         streams.pumpInput()
@@ -118,12 +118,15 @@ extension Tracer {
     /// Runs a thread until its next stop.
     private func resume(_ thread: TracedThread) {
         clock.limit = now + Self.clockAllowance
-        watch = RunWatch()
-        if !thread.process.plans.isEmpty || !thread.breakpoints.isEmpty { setBreakpoints(of: thread) }
-        let round: StepResult = thread.idleRound.isEmpty ? .refused : repeatIdleRound(of: thread)
-        guard round != .done else { return }
+        clock.passes = thread.meter.passes
+        defer { thread.meter.passes = clock.passes }
+        let process: TracedProcess = thread.process
+        if !process.patches.awaited.isEmpty { armCounters(of: thread) }
+        if !process.plans.isEmpty || !process.patches.awaited.isEmpty || !thread.breakpoints.isEmpty {
+            setBreakpoints(of: thread)
+        }
         if !thread.repeatsCall { noteProgress() }
-        guard let status = nextStop(of: thread, after: round) else { return }
+        guard let status = nextStop(of: thread) else { return }
         switch status >> 16 {
         case Trace.filterEvent: beginCall(of: thread)
         case Trace.execEvent: didExecute(thread)
@@ -135,9 +138,9 @@ extension Tracer {
 
     /// Runs a thread through the stops that the program does not notice, and returns the status of its next other one.
     ///
-    /// Returns `nil` if it has ended, is preempted or spins.
-    private func nextStop(of thread: TracedThread, after first: StepResult) -> Int? {
-        var (count, last) = (0, first)
+    /// Returns `nil` if it has ended, is preempted or ticks.
+    private func nextStop(of thread: TracedThread) -> Int? {
+        var (count, last): (Int, StepResult) = (0, .refused)
         while last != .done {
             guard let status = advance(thread, after: last) else { return nil }
             last = .refused
@@ -147,6 +150,8 @@ extension Tracer {
                 last = examine(thread)
             } else if !thread.breakpoints.isEmpty, trap(status, of: thread) == .breakpoint {
                 last = didHitBreakpoint(thread)
+            } else if !thread.process.patches.isEmpty, let result = didHitCounter(thread, signal: status >> 8) {
+                last = result
             } else if status >> 8 == Signal.trap, let result = didHitTrap(thread) {
                 last = result
             } else if status >> 8 == Signal.segmentationFault, count < Self.observedLimit, emulateIdentification(thread)
@@ -160,7 +165,6 @@ extension Tracer {
                     return status
                 }
                 count += 1
-                watch = RunWatch()
             }
         }
         return nil
@@ -185,7 +189,9 @@ extension Tracer {
         let doublings = max(min(thread.idleCalls / 4, 9), min(busyCalls / 20_000, 5))
         let time = (Self.callTime << doublings) * conditions.slowdown + settings.addedCallTime
         clock.now += time
+        backlog.skippedTime += time - Self.callTime
         thread.process.processorTime += time
+        (thread.meter.sinceCall, thread.meter.overrun, mayHang) = (0, nil, false)
         busyCalls += 1
         digest.mix(now)
         digest.mix(thread.id << 16 | thread[.callNumber] & 0xffff)
@@ -196,7 +202,6 @@ extension Tracer {
 
     /// Returns `false` if a stop has left a part of this step of the thread for later.
     private func handleCall(of thread: TracedThread) -> Bool {
-        watch = RunWatch()
         let access = watchedAccess(of: thread)
         if let access, !begin(access, of: thread) { return false }
         if !servedThreads.isEmpty { servedThreads.removeAll { $0 === thread || !$0.isAlive } }
@@ -207,6 +212,7 @@ extension Tracer {
         if thread.idleCalls == idleCalls { thread.idleCalls = 0 }
         guard thread.isAlive else { return true }
         if let call { report(call, outcome, of: thread) }
+        if settings.takesSamples, !thread.call.isRetry { sampleTarget(of: thread) }
         switch outcome {
         case .pass:
             // The call is sure not to block only until another thread runs.

@@ -9,6 +9,7 @@ extension Tracer {
             (thread.process.isStopped, processChanges) = (true, processChanges + 1)
             queues.wakeAll(.child)
         } else {
+            leaveStub(thread)
             thread.signal = signal
         }
     }

@@ -9,8 +9,8 @@ import MeshCore
 /// 1. While the tracer runs, every thread is stopped. While a thread runs, the tracer only waits for it.
 /// 2. No call blocks in the kernel. A call that ``CallFilter`` lets pass cannot wait, and one that the tracer passes is
 ///    ready, and runs before any other thread does.
-/// 3. Every decision follows from the seed and the requests. Real time only decides when the tracer looks at a thread,
-///    and real addresses, inode numbers and orders of the kernel never reach a decision or the digest.
+/// 3. Every decision follows from the seed and the requests. Real time only decides which ``Counter`` the tracer asks
+///    for, and real addresses, inode numbers and orders of the kernel never reach a decision or the digest.
 /// 4. A living thread is in exactly the ``WaitQueues`` that its ``TracedThread/wait`` names. Waking it early is always
 ///    safe, because its call is then handled again from its start and ``PendingCall/progress``.
 /// 5. The tracer holds a copy of a program's descriptor only during a call, so closing it has its usual effect. The
@@ -91,8 +91,18 @@ final class Tracer {
     var preemptions: [Preemption]
     var preempting: RandomStream
     var sampler: Sampler = Sampler()
-    /// Concerns the thread that runs.
-    var watch: RunWatch = RunWatch()
+    /// The end of the latest preemption, and the longest timeout that has expired during it.
+    var lateness: (end: Int, timeout: Int) = (0, 0)
+    var counters: [Counter] = []
+    var backlog: Backlog = Backlog()
+    /// Whether ``ThreadEvent/computes`` was reported.
+    var hasComputed: Bool = false
+    /// See ``HostResponse/mayHang``.
+    var mayHang: Bool = false
+    /// The real time since which the running thread has neither stopped nor computed.
+    var blockedSince: Int?
+    /// The Unix sockets that its programs have given a path.
+    var boundSockets: Set<FileID> = []
     var callCount: Int = 0
     var lastActivity: Mark = Mark()
     var lastCycleSearch: Mark = Mark()
@@ -151,7 +161,7 @@ final class Tracer {
         if !stops.isEmpty { events.append(stops.removeFirst()) }
         var response = HostResponse(events: events, wakeTime: hasFailed ? nil : wakeTime, digest: digest.value)
         swap(&response.damage, &damage)
-        response.processCount = processes.count
+        (response.processCount, response.mayHang) = (processes.count, mayHang && !processes.isEmpty)
         return response
     }
 
@@ -188,6 +198,7 @@ final class Tracer {
         case .describeThreads: describeThreads()
         case .dumpStacks(let id): dumpStacks(of: id)
         case .preempt(let preemption): add(preemption)
+        case .count(let counter): add(counter)
         case .terminateAll: terminateAll()
         case .killProcess(let text): killProcess(containing: text)
         }
@@ -219,7 +230,7 @@ final class Tracer {
     private func detach() {
         for thread in threads {
             if thread.hasPendingCall, !thread.call.wasExecuted { thread.finishCall(Errno.interrupted) }
-            thread.process.plans = []
+            (thread.process.plans, thread.process.patches.awaited) = ([], [])
             setBreakpoints(of: thread)
             system(.tkill, thread.id, Signal.stop)
             thread.resume(Trace.detach)

@@ -8,8 +8,6 @@ enum Wait {
     case child
     /// Any signal, even a blocked one.
     case signal
-    /// A change of memory, for which the thread spins.
-    case memory
     /// Whatever another thread may do without a stop, such as releasing a lock.
     case anything
     /// The same for `flock`; of the threads that want one lock, none can get it unless the first can.
@@ -23,8 +21,7 @@ enum Wait {
 
     var isInterruptible: Bool {
         switch self {
-        case .nothing, .descriptors, .reading, .futex, .child, .signal, .memory, .anything, .fileLock, .input:
-            true
+        case .nothing, .descriptors, .reading, .futex, .child, .signal, .anything, .fileLock, .input: true
         case .sync, .vfork, .lastExit: false
         }
     }
@@ -50,7 +47,6 @@ final class WaitQueues {
     private(set) var unblocked: [TracedThread] = []
     /// Those that wait for ``Wait/anything``, and the first for each ``Wait/fileLock(_:operation:)``.
     let retrying: RetryQueue = RetryQueue()
-    private(set) var spinning: [TracedThread] = []
     var deadlines: DeadlineQueue<TracedThread> = DeadlineQueue()
     let descriptors: DescriptorWaits
     private var queues: [Cause: [TracedThread]] = [:]
@@ -72,7 +68,6 @@ final class WaitQueues {
         case .reading(let file, let id):
             if readers[id] == nil { descriptors.add(thread, [(file, PollEvent.readable)]) }
             readers[id, default: []].append((thread, file))
-        case .memory: spinning.insertInOrder(thread)
         case .anything: retrying.add(thread, hasTried: true)
         case .futex(_, _, isShared: true): sharedFutexWaiters.insertInOrder(thread)
         case _: break
@@ -96,7 +91,6 @@ final class WaitQueues {
             } else {
                 readers[id] = nil
             }
-        case .memory: spinning.removeInOrder(thread)
         case .anything: retrying.remove(thread)
         case .futex(_, _, isShared: true): sharedFutexWaiters.removeInOrder(thread)
         case _: break
@@ -123,7 +117,7 @@ final class WaitQueues {
         case .fileLock(let file, let operation): .fileLock(file, operation: operation)
         case .child: .child
         case .input: .input
-        case .nothing, .descriptors, .reading, .signal, .memory, .anything, .vfork, .lastExit: nil
+        case .nothing, .descriptors, .reading, .signal, .anything, .vfork, .lastExit: nil
         }
     }
 }

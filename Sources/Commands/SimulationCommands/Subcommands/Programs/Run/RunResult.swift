@@ -11,6 +11,9 @@ struct RunResult: Sendable {
         ("//", "(cached) PASSED"), ("", "cache hit, replaying"), ("", "existing outputs match the cache"),
     ]
 
+    /// What repeats the run, with the counters that it has turned out to need.
+    var variation: Variation
+    var isRepeatable: Bool = true
     var status: Int32 = 0
     /// Why the run has failed or ended, unless the program's status says it.
     var reason: String?
@@ -18,18 +21,18 @@ struct RunResult: Sendable {
     var isStuck: Bool = false
     /// The threads and their stacks, if they were asked for.
     var explanation: [String] = []
-    /// The output that has not been printed.
+    var explainsOwnCode: Bool = false
+    /// Of a run that prints at once, only the end.
     var output: [(stream: HostEvent.Stream, bytes: [UInt8])] = []
     var calls: [String] = []
     var preemptions: [(preemption: Preemption, thread: ThreadReport)] = []
-    /// A loop that needs time slices, for which the run was abandoned.
-    var loop: Preemption?
-    /// The pause that each long computation lacks.
-    var missingPauses: [Preemption] = []
+    /// The longest wait that has timed out during a preemption, with that preemption and its thread.
+    var longestTimeout: (timeout: Timeout, cause: Preemption, thread: ThreadReport)?
     var profile: Profile
     var changes: FileChanges = FileChanges()
-    /// The files that a run without private folders has opened for writing.
-    var writtenFiles: [String] = []
+    var tests: TestResults = TestResults()
+    /// The real files that it has read.
+    var inputs: [String] = []
     /// The assertions that some run must satisfy, and whether this one has.
     private(set) var marks: [String: Bool] = [:]
     private(set) var brokenAssertion: String?
@@ -37,8 +40,9 @@ struct RunResult: Sendable {
 
     private let program: String
 
-    init(program: String, processorCount: Int) {
-        (self.program, profile) = (program, Profile(processorCount: processorCount))
+    init(program: String, _ variation: Variation) {
+        (self.program, self.variation) = (program, variation)
+        profile = Profile(processorCount: variation.processorCount)
     }
 
     var text: String { String(decoding: output.flatMap(\.bytes), as: UTF8.self) }
@@ -58,6 +62,10 @@ struct RunResult: Sendable {
         if let cachedLine {
             return "a test runner has only repeated an earlier result; switch its cache off:\n  \(cachedLine)"
         }
+        return staleBuild
+    }
+
+    var staleBuild: String? {
         guard text.contains("Clock skew detected"), !changes.isEmpty else { return nil }
         return "make takes your files for newer than its own, and may have skipped a step; use a later --date"
     }
@@ -65,27 +73,29 @@ struct RunResult: Sendable {
     /// Whether the shell could not execute the command.
     var hasNotStarted: Bool { [126, 127].contains(status) && text.contains(/^mesh: (line )?\d+: (exec: )?/) }
 
-    /// The lines that say why it has ended, and what may be to blame besides the program.
+    var isUnknown: Bool { reason != nil && status == ExitStatus.unknown.rawValue }
+
+    /// The lines that say why it has ended, and what may keep it from repeating.
     var remarks: [String] {
-        let advice: String = "a thread has computed for long, in no virtual time; to let others run, add --preempt "
-        return [reason, missingPauses.first.map { advice + $0.text }].compactMap { $0.map { "mesh: \($0)" } }
+        let late: String = "a long computation was counted only from its middle, so the next run may differ"
+        return [reason, isRepeatable ? nil : late].compactMap { $0.map { "mesh: \($0)" } }
     }
 
     func failsLike(_ other: RunResult) -> Bool {
-        status == other.status && isStuck == other.isStuck && loop == nil
-            && missingPauses.count <= other.missingPauses.count
+        status == other.status && isStuck == other.isStuck
+            && (other.tests.failed.isEmpty || !tests.failed.isDisjoint(with: other.tests.failed))
             && (brokenAssertion == nil) == (other.brokenAssertion == nil)
     }
 
     /// Takes the stacks of a run that is stuck; Java knows the owners of locks that the kernel does not see.
     mutating func takeStacks(_ lines: [String]) {
         explanation = lines
-        guard lines.contains(where: { $0.contains("Java-level deadlock") }) else { return }
+        guard lines.contains(where: { $0.contains("Java has found a deadlock") }) else { return }
         (status, reason) = (ExitStatus.failure.rawValue, "some threads wait for each other forever")
     }
 
-    func printOutput() {
-        for (stream, bytes) in output {
+    func printOutput(from start: Int = 0) {
+        for (stream, bytes) in output[start...] {
             Terminal.write(Data(bytes), to: stream == .error ? .standardError : .standardOutput)
         }
     }

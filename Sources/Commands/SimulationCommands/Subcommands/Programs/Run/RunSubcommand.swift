@@ -13,16 +13,24 @@ enum RunSubcommand {
         options: [
             Option(name: "--seed", value: "N|A..B", summary: "the seed, or seeds to try until one fails (default: 1)"),
             Option(name: "--cpus", value: "N", summary: "the processors that the program sees (default: 1, or varied)"),
-            Option(name: "--date", value: "DATE", summary: "the date at the start, in UTC (default: 2020, or varied)"),
+            Option(name: "--date", value: "DATE", summary: "the date at the start, in UTC (default: today, or varied)"),
             Option(
                 name: "--max-delay", value: "T",
                 summary: "how late the threads of a run may be in total; 0s for no preemptions (default: 2s)"),
             Option(
                 name: "--preempt", value: "POINT", summary: "preempt a thread here, and nowhere else",
                 isRepeatable: true),
-            Option(name: "--isolate", value: nil, summary: "with one seed: discard changes to private folders"),
-            Option(name: "--files", value: "FOLDER", summary: "the same, from the files that a range has saved"),
-            Option(name: "--in-place", value: nil, summary: "run the seeds one after the other, on the real files"),
+            Option(
+                name: "--count", value: "COUNTERS",
+                summary: "time computations as a printed command says; off for not at all"),
+            Option(
+                name: "--keep-going", value: nil, summary: "run all seeds; list each test as stable, broken or flaky"),
+            Option(
+                name: "--collect", value: "PATH",
+                summary: "copy what runs write here to \(RunFiles.outputFolder)/seed-N",
+                isRepeatable: true),
+            Option(name: "--in-place", value: nil, summary: "change the real files, one seed after the other"),
+            Option(name: "--isolate", value: nil, summary: "discard the changes to files, even if MESH_IN_PLACE is 1"),
             Option(name: "--jobs", value: "N", summary: "run N seeds in parallel (default: one per core)"),
             Option(name: "--junit", value: "FILE.xml", summary: "write the result in the JUnit format, for CI"),
             Option(name: "--until", value: "T", summary: "stop at this virtual time, such as 5s"),
@@ -31,22 +39,20 @@ enum RunSubcommand {
             Option(name: "--verify", value: nil, summary: "run twice, and show the first call that differs"),
             Option(
                 name: "--spin-limit", value: "T",
-                summary: "the real time for which a thread may run without a system call (default: 10s)"),
+                summary: "for how long a thread may compute without a system call (default: 10s)"),
         ],
         details: """
-            The program and its children run one thread at a time. Their only network is the loopback, but this
-            machine's Unix sockets answer. The same command line, files and environment give the same output.
-            With one seed, the output and the exit status are the program's.
-            A range also preempts threads between system calls, and varies the date and the processors. Each of its
-            seeds starts from the same files. It shrinks the first failure, and prints a command that repeats it.
-            Only the project, the home and the temporary folders are private; writes elsewhere are real.
+            The program and its children run one thread at a time. They change none of your files, and their only
+            network is the loopback. With one seed, the output and the exit status are the program's.
+            A range begins with a calm run. Its other seeds preempt threads between system calls, and vary the date
+            and the processors. It shrinks the first failure, and prints a command that repeats it.
             This is not a sandbox. It needs Linux on x86-64; see docs/guides/flaky-tests.md.
             """,
         exitStatuses: [
             .success: "the program succeeded with every seed",
-            .failure: "a deadlock, or a broken assertion; a program that fails passes on its own status",
-            .usage: "invalid arguments, or this machine cannot simulate processes",
-            .unknown: "the program does not end, or a test runner has only repeated a cached result",
+            .failure: "a deadlock, an endless loop or a broken assertion; a failing program's own status",
+            .usage: "invalid arguments, or this machine cannot simulate or isolate processes",
+            .unknown: "the program does not end, a file was edited meanwhile, or a test result was cached",
             .notDeterministic: "--verify found a difference",
             .interrupted: "interrupted by Ctrl-C",
         ],
@@ -66,18 +72,14 @@ enum RunSubcommand {
             throw UsageError("\"mesh run\" takes a program", hint: "run a scenario with \"mesh replay\"")
         }
         let options: RunOptions = try RunOptions(arguments)
-        if let reason = VirtualHost.unavailableReason { throw UsageError(reason) }
+        let command: SimulatedCommand = SimulatedCommand(options)
+        if let reason = command.obstacle { throw UsageError(reason) }
         // An earlier report must not pass for that of a run which is killed.
         if let path = options.junit { try JUnitReport.invalidate(["--junit", path]) }
         let owner: NSNumber? = try? FileManager.default.attributesOfItem(atPath: ".")[.ownerAccountID] as? NSNumber
         if geteuid() == 0, let owner, owner.intValue != 0 {
             Terminal.error(
                 "warning: this folder belongs to user \(owner), and on a virtual host root has no rights to it")
-        }
-        var command: SimulatedCommand = SimulatedCommand(options)
-        if options.isolates, let reason = command.isolate() {
-            guard options.seeds.count > 1, options.files == nil else { throw UsageError(reason) }
-            Terminal.error("warning: \(reason); each seed finds the files that the last one has changed")
         }
         var search: SeedSearch = SeedSearch(command)
         let status: Int32 = options.seeds.count > 1 ? try search.run() : try runOnce(command)
@@ -88,7 +90,7 @@ enum RunSubcommand {
     private static func runOnce(_ command: SimulatedCommand) throws -> Int32 {
         let (options, seed) = (command.options, command.options.seeds[0])
         let variation: Variation = options.planner.plan(seed: seed, index: 0).variation
-        var (line, report) = (StatusLine(), RunReport())
+        var (line, report) = (StatusLine(), RunReport(command))
         let result: RunResult = command.run(seed: seed, variation, .init(printsAtOnce: true, explainsDeadlock: true)) {
             if let time = $0 {
                 line.show { _ in "seed \(seed), \(Units.rounded(.nanoseconds(Int64(time))))" }
@@ -98,21 +100,21 @@ enum RunSubcommand {
             return true
         }
         line.clear()
-        if options.verifies, let difference = command.difference(from: result, seed: seed, variation) {
-            return try report.end(.notDeterministic, difference, options)
+        if options.verifies, let difference = command.difference(from: result, seed: seed) {
+            return try report.end(.notDeterministic, difference)
         }
-        for unused in variation.preemptions
-        where unused.delay != nil && !result.preemptions.contains(where: { $0.preemption == unused }) {
+        for unused in variation.preemptions where !result.preemptions.contains(where: { $0.preemption == unused }) {
             Terminal.error("warning: no thread has reached \(unused.text); was the program built anew?")
         }
+        var files: RunFiles = RunFiles(options)
+        if result.status == 0 || !options.collectedPaths.isEmpty { try files.take(result.changes, seed: seed) }
+        try files.finish()
         guard result.status == 0 else {
-            if let check = StarvationCheck.curing(result, of: command, variation) {
-                return try report.end(starved: check, command)
-            }
-            let lines: [String] = result.remarks + result.explanation
-            return try report.fail(FailingSeed(seed: seed, variation, result), lines, command)
+            return try report.fail(FailingSeed(seed: seed, result), result.remarks + result.explanation)
         }
+        for line in result.remarks { Terminal.error(line) }
+        if let doubt = result.staleBuild { return try report.end(.unknown, "unknown: \(doubt)") }
         report.passedCount = 1
-        return try report.pass(options)
+        return try report.pass()
     }
 }

@@ -3,24 +3,29 @@ import VirtualHosts
 
 /// One run of `mesh run` on its host.
 struct RunningCommand {
-    let host: HostConnection
+    /// A test suite may meet many long loops late in its run, and must not start again for each.
+    private static let restartBudget: Duration = .seconds(10)
+
+    let host: RecordedHost
     /// The next step.
     var request: HostRequest
     var result: RunResult
     private(set) var hasExited: Bool = false
-    private(set) var fileUses: [String: FileUse] = [:]
+    /// The thread whose loop has ended the run.
+    private(set) var endlessThread: ThreadReport?
     private var inputCount: Int = 0
 
-    init(_ settings: HostSettings, _ words: [String], date: Int) {
-        host = HostConnection(settings)
+    init(_ settings: HostSettings, _ words: [String], _ variation: Variation, usesCache: Bool) {
+        host = RecordedHost(settings, counters: variation.counters, usesCache: usesCache)
+        (host.isSettled, host.restartBudget) = (variation.isSettled, Self.restartBudget)
         request = HostRequest(time: 0, actions: [.launch(0, arguments: ["-c", "exec \"$@\"", "mesh"] + words)])
-        request.conditions.epoch = date
-        result = RunResult(program: words[0], processorCount: settings.processorCount)
+        request.conditions.epoch = variation.date
+        result = RunResult(program: words[0], variation)
     }
 
     /// Returns whether the run is over.
     mutating func step(_ input: SharedInput, _ options: RunOptions, _ duties: SimulatedCommand.Duties) -> Bool {
-        let response: HostResponse = host.exchange(request)
+        let response: HostResponse = host.step(request)
         request.actions = []
         for event in response.events {
             switch event {
@@ -38,8 +43,7 @@ struct RunningCommand {
                 return true
             case .failed(let reason): return end(.unknown, "unknown: \(reason)")
             case .threads(let event): if take(event, duties) { return true }
-            case .opens(let path, let access, let size):
-                fileUses[path, default: FileUse(first: access, size: size)].add(access, size: size)
+            case .reads(let path): result.inputs.append(path)
             case .packet, .sync, .fault, .transferFault, .crashed, .lastProcessExited: break
             case .diskCall, .stopped, .killed, .corrupted: break
             }
@@ -61,21 +65,21 @@ struct RunningCommand {
         case .preempted(let preemption, let thread):
             result.preemptions.append((preemption, thread))
             return preemption == duties.explained
-        case .loops(let slices):
-            guard !duties.endsAtLoop else {
-                result.loop = slices
-                return end(.unknown, "unknown: too many loops of \(slices.program) make no system call")
+        case .timedOut(let timeout):
+            let cause = result.preemptions.max {
+                $0.thread.time + $0.preemption.delay < $1.thread.time + $1.preemption.delay
             }
-            Terminal.error("mesh: a loop makes no system call; to repeat such runs, add --preempt \(slices.text)")
-        case .computes(let pause):
-            result.missingPauses.append(pause)
-            return duties.endsAtComputation
+            guard let cause, timeout.length > result.longestTimeout?.timeout.length ?? 0 else { break }
+            result.longestTimeout = (timeout, cause.preemption, cause.thread)
+        case .endless(let thread):
+            (result.isStuck, endlessThread) = (true, thread)
+            return end(.failure, "\(thread.title) is in an endless loop, or needs a longer --spin-limit")
         case .stalled(let isCertain):
             result.isStuck = true
             let time: String = Self.text(of: request.time)
             guard !isCertain else { return end(.failure, "at \(time), some threads wait for each other forever") }
             return end(.unknown, "unknown: at \(time), only timers have run for over 10min; --until waits longer")
-        case .described, .dumps, .hangs: break
+        case .described, .dumps, .computes, .needsCounter: break
         }
         return false
     }

@@ -1,166 +1,170 @@
 import Foundation
 import MeshCore
-import Synchronization
 import VirtualHosts
 
-/// Runs the seeds of a range, each on another machine and with other preemptions, until one fails.
+/// Searches a range of seeds for a failure, and tells a flaky test from a broken one.
 struct SeedSearch {
-    private struct Trial: Sendable {
-        let variation: Variation
-        var result: RunResult
-        var difference: String?
-
-        var passes: Bool { result.status == 0 && difference == nil && result.doubt == nil }
-    }
-
-    /// What the parallel runs learn from each other.
-    private final class Knowledge: Sendable {
-        let planner: Mutex<VariationPlanner>
-        /// The first position in the range that is known to end it.
-        let end: Mutex<UInt64> = Mutex(.max)
-
-        init(_ planner: VariationPlanner) { self.planner = Mutex(planner) }
-    }
-
-    /// The time between two lines of progress in a log.
-    private static let logInterval: Duration = .seconds(30)
     /// If none of this many breakpoints was hit, they do not work; usually about half are.
     private static let breakpointEvidence: Int = 100
+    /// How many calm seeds must fail for a command to count as broken.
+    private static let calmSeeds: UInt64 = 5
+    /// Shrinking a short run takes some tens of trials, and a long one should not take much longer than finding it.
+    private static let shrinkTime: Duration = .seconds(60)
+    /// For how long the search goes on for a failure that is more than a late thread.
+    private static let furtherSearch: (time: Duration, seeds: UInt64) = (.seconds(30), 1_000)
 
-    private var command: SimulatedCommand
+    private let command: SimulatedCommand
     private let stop: StopFlag = StopFlag()
-    private var report: RunReport = RunReport()
-    private var files: CollectedFiles = CollectedFiles()
+    private var report: RunReport
+    private var files: RunFiles
+    private var inputs: InputWatch = InputWatch()
+    private var editedFile: String?
     private var marks: [String: Bool] = [:]
     private var breakpoints: (set: Int, hit: Int) = (0, 0)
 
-    init(_ command: SimulatedCommand) { self.command = command }
+    init(_ command: SimulatedCommand) {
+        (self.command, report, files) = (command, RunReport(command), RunFiles(command.options))
+    }
 
-    private var isIsolated: Bool { !command.privateFolders.isEmpty }
+    private var options: RunOptions { command.options }
 
     /// Returns the exit status.
     mutating func run() throws -> Int32 {
         stop.raiseOnSignals()
-        let last: (seed: UInt64, trial: Trial)? = try search()
+        var runs: SeedRuns = SeedRuns(command, stop: stop)
+        return options.keepsGoing ? try tally(&runs) : try findFailure(&runs)
+    }
+
+    /// Returns `false` if the files have changed, so that the trial does not count.
+    private mutating func take(_ trial: SeedRuns.Trial) throws -> Bool {
+        editedFile = editedFile ?? inputs.edited(after: trial.result.inputs)
+        guard editedFile == nil else { return false }
+        if trial.passes { report.passedCount += 1 }
+        try files.take(trial.result.changes, seed: trial.seed)
+        marks.merge(trial.result.marks) { $0 || $1 }
+        breakpoints.set += trial.result.variation.preemptions.count { $0.address != nil }
+        breakpoints.hit += trial.result.preemptions.count { $0.preemption.address != nil }
+        return true
+    }
+
+    // MARK: Until a failure
+
+    private mutating func findFailure(_ runs: inout SeedRuns) throws -> Int32 {
+        var best: FailingSeed?
+        var end: (time: ContinuousClock.Instant, seeds: UInt64)?
+        while best == nil || best?.lateness != nil {
+            var last: SeedRuns.Trial?
+            try runs.run { trial in
+                guard try take(trial) else { return false }
+                if !trial.passes { last = trial }
+                return trial.passes && end.map { .now < $0.time && report.passedCount < $0.seeds } != false
+            }
+            guard let trial = last, best == nil || trial.result.status != 0 && !trial.result.isUnknown else { break }
+            if let status = try endWithoutSeed(trial, isCalm: runs.count == 1) { return status }
+            var failure: FailingSeed = FailingSeed(seed: trial.seed, trial.result)
+            if !options.isInPlace, !trial.result.isUnknown { failure.shrink(command, for: Self.shrinkTime, stop: stop) }
+            if failure.repeats != false || best == nil { best = failure }
+            guard let lateness = failure.lateness, options.planner.mayPreempt else { break }
+            runs.limitDelays(to: lateness.timeout.length / 2)
+            guard end == nil else { continue }
+            end = (.now + Self.furtherSearch.time, report.passedCount + Self.furtherSearch.seeds)
+            Terminal.error("mesh: a late thread alone fails \(command.line(seed: failure.seed, failure.variation))")
+            Terminal.error("mesh: searching on with shorter delays")
+        }
+        guard var failure = best else {
+            try files.finish()
+            guard let (status, text) = doubt(after: runs.count) else { return try report.pass() }
+            return try report.end(status, text)
+        }
+        if let path = editedFile ?? inputs.edited(after: []) {
+            Terminal.error("warning: \(path) was changed after seed \(failure.seed) had failed")
+        }
+        failure.result.printOutput()
+        let lines: [String] = failure.explain(command, mayRun: !options.isInPlace && !stop.isRaised)
+        try files.finish()
+        return try report.fail(failure, lines)
+    }
+
+    /// Ends the search if no seed is to blame for a trial that has not passed.
+    private func endWithoutSeed(_ trial: SeedRuns.Trial, isCalm: Bool) throws -> Int32? {
+        let result: RunResult = trial.result
+        if let text = trial.difference ?? (result.status == 0 ? result.doubt.map { "unknown: \($0)" } : nil) {
+            try files.finish()
+            return try report.end(trial.difference == nil ? .unknown : .notDeterministic, text)
+        }
+        guard result.hasNotStarted || isCalm && !result.isUnknown && failsInEveryCalmRun(trial) else { return nil }
+        result.printOutput()
+        var failure: FailingSeed = FailingSeed(seed: trial.seed, result)
+        let lines: [String] = result.reason == nil ? [] : failure.explain(command, mayRun: !stop.isRaised).dropLast()
+        try files.finish()
+        for line in lines + [RunFiles.save(result.changes, seed: trial.seed)].compactMap({ $0 }) {
+            Terminal.error(line)
+        }
+        let broken: String =
+            "the command is broken, not flaky: it fails in all \(Self.calmSeeds) seeds that ran without any delay, as in "
+            + command.line(seed: trial.seed, failure.variation)
+        let text: String = result.hasNotStarted ? "the command cannot be started" : broken
+        _ = try report.end(result.hasNotStarted ? .unknown : .failure, text, output: result.text)
+        return result.status
+    }
+
+    private func failsInEveryCalmRun(_ trial: SeedRuns.Trial) -> Bool {
+        !options.isInPlace
+            && (1..<Self.calmSeeds).allSatisfy {
+                let run: RunResult = command.run(seed: trial.seed &+ $0, trial.result.variation, .init()) { _ in
+                    !stop.isRaised
+                }
+                return run.status != 0 && !stop.isRaised
+            }
+    }
+
+    /// Why a search in which nothing has failed is no pass.
+    private func doubt(after count: UInt64) -> (status: ExitStatus, text: String)? {
         if breakpoints.set >= Self.breakpointEvidence, breakpoints.hit == 0 {
             Terminal.error("warning: no breakpoint was hit, so threads were preempted only at their system calls")
         }
-        guard let (seed, trial) = last else { return try finish() }
-        if trial.result.hasNotStarted {
-            trial.result.printOutput()
-            _ = try report.end(.unknown, "the command cannot be started", command.options)
-            return trial.result.status
+        if let editedFile {
+            return (.unknown, "unknown: \(editedFile) was changed during the search, which has stopped; start it again")
         }
-        if trial.result.status != 0, trial.difference == nil {
-            return try fail(FailingSeed(seed: seed, trial.variation, trial.result))
-        }
-        try files.apply(for: &command, savesOriginals: false)
-        let text: String = trial.difference ?? "unknown: \(trial.result.doubt ?? "")"
-        return try report.end(trial.difference == nil ? .unknown : .notDeterministic, text, command.options)
-    }
-
-    /// Returns the first seed that does not pass.
-    private mutating func search() throws -> (seed: UInt64, trial: Trial)? {
-        let (command, stop, seeds) = (command, stop, command.options.seeds)
-        let knowledge: Knowledge = Knowledge(command.options.planner)
-        var (line, nextLog) = (StatusLine(), Self.logInterval)
-        var last: (seed: UInt64, trial: Trial)?
-        func showProgress() {
-            let text: String = "\(Units.grouped(report.passedCount)) of \(Units.grouped(seeds.count)) seeds have passed"
-            line.show { "\(text), in \(Units.wall($0))" }
-            guard !Terminal.showsProgress, line.elapsed >= nextLog else { return }
-            nextLog += Self.logInterval
-            Terminal.error("mesh: \(text)")
-        }
-        try WorkerPool.run(
-            jobs: isIsolated ? command.options.jobs : 1, keepsGaps: false,
-            shouldStop: {
-                showProgress()
-                return stop.isRaised
-            },
-            while: { $0 < min(seeds.count, knowledge.end.withLock { $0 }) && !stop.isRaised },
-            work: { Self.trial(at: $0, of: command, knowledge, stop) },
-            take: { index, trial in
-                guard last == nil else { return }
-                if trial.passes { take(trial) } else { last = (seeds[index], trial) }
-            })
-        line.clear()
-        return last
-    }
-
-    private static func trial(at index: UInt64, of command: SimulatedCommand, _ knowledge: Knowledge, _ stop: StopFlag)
-        -> Trial?
-    {
-        let (seed, isIsolated) = (command.options.seeds[index], !command.privateFolders.isEmpty)
-        func isWanted() -> Bool { !stop.isRaised && index <= knowledge.end.withLock { $0 } }
-        var (variation, takesSamples) = knowledge.planner.withLock { $0.plan(seed: seed, index: index) }
-        var pauses: [Preemption] = []
-        while true {
-            let mayPause: Bool =
-                pauses.count < VariationPlanner.pauseLimit && knowledge.planner.withLock { $0.pausesComputations }
-            let duties: SimulatedCommand.Duties = SimulatedCommand.Duties(
-                takesSamples: takesSamples, collectsFiles: true, endsAtLoop: isIsolated,
-                endsAtComputation: isIsolated && mayPause, explainsDeadlock: !isIsolated)
-            var trial: Trial = Trial(
-                variation: variation, result: command.run(seed: seed, variation, duties) { _ in isWanted() })
-            guard isWanted() else { return nil }
-            if let loop = trial.result.loop, !variation.preemptions.contains(loop),
-                knowledge.planner.withLock({ $0.add(loop: loop) })
-            {
-                (variation, takesSamples) = knowledge.planner.withLock { $0.plan(seed: seed, index: index) }
-                pauses = []
-                continue
-            }
-            if duties.endsAtComputation, let pause = trial.result.missingPauses.first {
-                pauses.append(pause)
-                variation.preemptions.insert(pause, at: 0)
-                continue
-            }
-            let areEnough: Bool = trial.result.missingPauses.isEmpty
-            if isIsolated, trial.result.status != 0, knowledge.planner.withLock({ $0.mayPreempt }) {
-                var check: StarvationCheck = StarvationCheck(command, seed: seed, variation, trial.result)
-                check.run(while: isWanted)
-                guard isWanted() else { return nil }
-                (variation, pauses) = (check.variation, pauses + check.pauses)
-                trial = Trial(variation: variation, result: check.result)
-            }
-            knowledge.planner.withLock { [pauses] in $0.add(pauses: pauses, areEnough: areEnough) }
-            if takesSamples { knowledge.planner.withLock { [profile = trial.result.profile] in $0.add(profile) } }
-            if command.options.verifies {
-                trial.difference = command.difference(from: trial.result, seed: seed, variation)
-            }
-            if !trial.passes { knowledge.end.withLock { $0 = min($0, index) } }
-            return trial
-        }
-    }
-
-    private mutating func take(_ trial: Trial) {
-        report.passedCount += 1
-        files.add(trial.result.changes, of: command)
-        marks.merge(trial.result.marks) { $0 || $1 }
-        breakpoints.set += trial.variation.preemptions.count { $0.address != nil && $0.delay != nil }
-        breakpoints.hit += trial.result.preemptions.count { $0.preemption.address != nil }
-    }
-
-    private mutating func finish() throws -> Int32 {
-        try files.apply(for: &command, savesOriginals: false)
-        guard report.passedCount == command.options.seeds.count else {
-            return try report.end(.interrupted, "interrupted after \(report.passedCount) seeds", command.options)
-        }
+        guard count == options.seeds.count else { return (.interrupted, "interrupted after \(count) seeds") }
         let missed: [String] = marks.filter { !$0.value }.keys.sorted().map {
             "no seed satisfies the assertion \"\($0)\""
         }
-        guard missed.isEmpty else { return try report.end(.failure, missed.joined(separator: "\n"), command.options) }
-        return try report.pass(command.options)
+        return missed.isEmpty ? nil : (.failure, missed.joined(separator: "\n"))
     }
 
-    private mutating func fail(_ found: FailingSeed) throws -> Int32 {
-        var failure: FailingSeed = found
-        if isIsolated { failure.shrink(command, stop: stop) }
-        failure.result.printOutput()
-        let lines: [String] = failure.explain(command, mayRun: isIsolated && !stop.isRaised)
-        files.add(failure.result.changes, of: command)
-        try files.apply(for: &command, savesOriginals: true)
-        return try report.fail(failure, lines, command)
+    // MARK: Beyond failures
+
+    private mutating func tally(_ runs: inout SeedRuns) throws -> Int32 {
+        var (tally, unknown): (TestTally, [String]) = (TestTally(), [])
+        var last: SeedRuns.Trial?
+        try runs.run { trial in
+            guard try take(trial) else { return false }
+            let result: RunResult = trial.result
+            if result.hasNotStarted || !trial.passes && result.status == 0 || trial.difference != nil {
+                last = trial
+            } else if result.isUnknown {
+                unknown.append("\(result.reason ?? ""): \(command.line(seed: trial.seed, result.variation))")
+            } else {
+                tally.add(FailingSeed(seed: trial.seed, result))
+            }
+            return last == nil
+        }
+        if let last, let status = try endWithoutSeed(last, isCalm: false) { return status }
+        var tests: [(name: String, entry: TestTally.Entry)] = tally.tests
+        let flaky: [Int] = tests.indices.filter { tests[$0].entry.kind == "flaky" }
+        for index in flaky where !options.isInPlace && editedFile == nil {
+            if case let name = tests[index].name, name != TestTally.wholeCommand {
+                tests[index].entry.example?.test = name
+            }
+            tests[index].entry.example?.shrink(command, for: Self.shrinkTime / flaky.count, stop: stop)
+        }
+        if !tally.hasTests {
+            tests.last?.entry.example?.result.printOutput()
+            Terminal.error("mesh: for the result of each test, let the test runner write JUnit XML or JSON")
+        }
+        try files.finish()
+        let undecided: String? = unknown.first.map { "\(unknown.count) of \(runs.count) seeds are unknown; \($0)" }
+        return try report.list(tests, doubt: doubt(after: runs.count) ?? undecided.map { (.unknown, $0) })
     }
 }

@@ -1,3 +1,4 @@
+import ExternalPrograms
 import Foundation
 import MeshCore
 import VirtualHosts
@@ -8,10 +9,6 @@ struct SimulatedCommand: Sendable {
     struct Duties: Sendable {
         var printsAtOnce: Bool = false
         var takesSamples: Bool = false
-        var collectsFiles: Bool = false
-        /// Whether to end at a loop that needs time slices, instead of going on in a way that does not repeat.
-        var endsAtLoop: Bool = false
-        var endsAtComputation: Bool = false
         var explainsDeadlock: Bool = false
         /// The preemption at which to end, with the stack of its thread.
         var explained: Preemption?
@@ -19,22 +16,20 @@ struct SimulatedCommand: Sendable {
 
     let options: RunOptions
     var words: [String] { options.words }
-    /// The folders whose changes are private to each run, and the files that it finds there in place of the real ones.
-    var privateFolders: [String] = []
-    var initialFiles: String?
+    /// The pieces of output that a run which prints at once keeps for its report.
+    private static let keptOutput: Int = 4_096
     private let input: SharedInput = SharedInput()
 
-    init(_ options: RunOptions) { (self.options, initialFiles) = (options, options.files) }
+    init(_ options: RunOptions) { self.options = options }
 
     /// With these, the SDKs of Antithesis write, Python prints its stacks on request, and Go caches no test result.
     private static let environment: [String] = {
-        let added: [String: String] = [
-            "ANTITHESIS_SDK_LOCAL_OUTPUT": HostSettings.assertionsFile, "PYTHONFAULTHANDLER": "1",
-        ]
         // A shell sets these by the way in which it has started mesh.
         var own: [String: String] = ProcessInfo.processInfo.environment.filter { !["_", "SHLVL"].contains($0.key) }
         own["GOFLAGS"] = (["-count=1"] + goFlags(own)).joined(separator: " ")
-        return own.merging(added) { first, _ in first }.map { "\($0)=\($1)" }.sorted()
+        own["ANTITHESIS_SDK_LOCAL_OUTPUT"] = HostSettings.assertionsPath
+        own["PYTHONFAULTHANDLER"] = own["PYTHONFAULTHANDLER"] ?? "1"
+        return own.map { "\($0)=\($1)" }.sorted()
     }()
 
     /// The user's flags for Go, whose variable hides those of `go env -w`.
@@ -47,29 +42,14 @@ struct SimulatedCommand: Sendable {
         }
     }
 
-    /// The caches of compilers, whose changes nobody collects.
-    private static var cacheFolders: [String] {
-        let variables: [String: String] = ProcessInfo.processInfo.environment
-        return [variables["XDG_CACHE_HOME"] ?? "\(variables["HOME"] ?? "")/.cache", variables["GOCACHE"] ?? ""]
-    }
-
-    /// Makes the changes of each run private, and returns why that is impossible.
-    mutating func isolate() -> String? {
-        let (variables, folder) = (ProcessInfo.processInfo.environment, FileManager.default.currentDirectoryPath)
-        let named: [String] = ["HOME", "TMPDIR", "CARGO_TARGET_DIR"].compactMap { variables[$0] }
-        let others: [String] = named + Self.cacheFolders + ["/tmp", "/var/tmp", "/dev/shm"]
-        let wanted: [String] = Overlays.folders(around: folder, others: others)
-        func failure(of folders: [String]) -> String? {
-            privateFolders = folders
-            let host: HostConnection = HostConnection(settings(seed: 0, Variation(), Duties()))
-            for case .failed(let reason) in host.exchange(HostRequest(time: 0, actions: [])).events { return reason }
-            return nil
+    /// Why this machine cannot run the command as the options ask.
+    var obstacle: String? {
+        if let reason = VirtualHost.unavailableReason { return reason }
+        let host: HostConnection = HostConnection(settings(seed: 0, Variation(date: 0), Duties()))
+        for case .failed(let reason) in host.exchange(HostRequest(time: 0, actions: [])).events {
+            return "\(reason); --in-place runs the command on your real files"
         }
-        if failure(of: wanted) != nil { privateFolders = wanted.filter { failure(of: [$0]) == nil } }
-        let isCovered: Bool = privateFolders.contains { (folder + "/").hasPrefix($0 + "/") }
-        guard !isCovered, FileManager.default.isWritableFile(atPath: folder) else { return nil }
-        privateFolders = []
-        return "no overlay can cover \(folder), as happens if it has a mount in it"
+        return nil
     }
 
     private func settings(seed: UInt64, _ variation: Variation, _ duties: Duties) -> HostSettings {
@@ -80,7 +60,7 @@ struct SimulatedCommand: Sendable {
         settings.spinLimit = options.spinLimit ?? settings.spinLimit
         (settings.processorCount, settings.preemptions) = (variation.processorCount, variation.preemptions)
         (settings.takesSamples, settings.haltingPreemption) = (duties.takesSamples, duties.explained)
-        (settings.privateFolders, settings.initialFiles) = (privateFolders, initialFiles)
+        settings.privateFolders = options.isInPlace ? [] : PrivateFiles.folders
         return settings
     }
 
@@ -88,32 +68,41 @@ struct SimulatedCommand: Sendable {
     func run(
         seed: UInt64, _ variation: Variation, _ duties: Duties, progress: (_ time: Int?) -> Bool = { _ in true }
     ) -> RunResult {
-        var run: RunningCommand = RunningCommand(settings(seed: seed, variation, duties), words, date: variation.date)
+        var run: RunningCommand = RunningCommand(
+            settings(seed: seed, variation, duties), words, variation,
+            usesCache: duties.printsAtOnce && !variation.isSettled)
+        run.host.ignoresComputing = options.ignoresComputing
         run.request.conditions.reportsCalls = options.printsCalls || options.verifies
+        run.request.conditions.reportsInputs = options.seeds.count > 1 && !options.isInPlace
         while true {
+            let printed: Int = run.result.output.count
             let isOver: Bool = run.step(input, options, duties)
-            if duties.printsAtOnce, !run.result.output.isEmpty {
+            if duties.printsAtOnce, run.result.output.count > printed {
                 _ = progress(nil)
-                run.result.printOutput()
-                run.result.output = []
+                run.result.printOutput(from: printed)
+                if printed > 2 * Self.keptOutput { run.result.output.removeFirst(Self.keptOutput) }
             }
             if isOver || !progress(run.request.time) { break }
         }
-        run.result.profile.duration = run.request.time
-        if privateFolders.isEmpty { run.result.writtenFiles = run.fileUses.keys.sorted() }
-        if duties.collectsFiles {
-            run.result.changes = run.host.changes(
-                in: privateFolders, uses: run.fileUses, ignored: Self.cacheFolders)
+        (run.result.profile.duration, run.result.isRepeatable) = (run.request.time, run.host.isRepeatable)
+        run.result.variation.counters = run.host.counters
+        run.result.variation.isSettled = variation.isSettled || run.host.hasComputed || !run.host.counters.isEmpty
+        run.result.changes = run.host.connection.changes.excluding(PrivateFiles.caches)
+        if options.keepsGoing || run.result.status != 0 && options.seeds.count > 1 {
+            let output: [UInt8] = run.result.output.filter { $0.stream == .output }.flatMap(\.bytes)
+            run.result.tests = TestResults(output: output, changes: run.result.changes)
         }
         if options.attaches, !run.hasExited {
-            _ = run.host.exchange(HostRequest(time: 0, actions: [.detach]))
+            _ = run.host.connection.exchange(HostRequest(time: 0, actions: [.detach]))
             withExtendedLifetime(run.host) {
-                ProcessWatch.waitForDebugger(run.host.processes.map { ("n1", $0.id, $0.command) })
+                ProcessWatch.waitForDebugger(run.host.connection.processes.map { ("n1", $0.id, $0.command) })
             }
+        } else if duties.explainsDeadlock, let thread = run.endlessThread {
+            run.result.explanation = ThreadStacks(of: run).describe(thread).lines.map { "    \($0)" }
         } else if duties.explainsDeadlock, run.result.isStuck {
             run.result.takeStacks(ThreadStacks(of: run).describeAll())
         } else if let (preemption, thread) = run.result.preemptions.last, preemption == duties.explained {
-            run.result.explanation = ThreadStacks(of: run).describe(thread)
+            (run.result.explanation, run.result.explainsOwnCode) = ThreadStacks(of: run).describe(thread)
         }
         if let broken = run.result.brokenAssertion, run.result.reason == nil {
             (run.result.status, run.result.reason) = (max(run.result.status, ExitStatus.failure.rawValue), broken)
@@ -122,8 +111,10 @@ struct SimulatedCommand: Sendable {
     }
 
     /// Runs a seed again, and describes the first call that differs.
-    func difference(from first: RunResult, seed: UInt64, _ variation: Variation) -> String? {
-        let second: RunResult = run(seed: seed, variation, Duties())
+    func difference(from first: RunResult, seed: UInt64) -> String? {
+        // A run that got a counter too late is not the one that its command repeats.
+        let first: RunResult = first.isRepeatable ? first : run(seed: seed, first.variation, Duties())
+        let second: RunResult = run(seed: seed, first.variation, Duties())
         let index: Int = zip(first.calls, second.calls).prefix { $0 == $1 }.count
         guard index < max(first.calls.count, second.calls.count) else { return nil }
         let calls: [String] = [first, second].map { $0.calls.dropFirst(index).first ?? "(none)" }
@@ -134,7 +125,7 @@ struct SimulatedCommand: Sendable {
 
     /// The command line that repeats a run.
     func line(seed: UInt64, _ variation: Variation) -> String {
-        let files: [String] = initialFiles.map { ["--files", $0] } ?? (privateFolders.isEmpty ? [] : ["--isolate"])
+        let files: [String] = options.isInPlace ? ["--in-place"] : []
         let all: [String] = ["--seed", "\(seed)"] + options.words(for: variation) + files + ["--"] + words
         return "mesh run " + all.map(\.shellWord).joined(separator: " ")
     }
