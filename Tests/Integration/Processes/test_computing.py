@@ -3,7 +3,9 @@
 import os
 import re
 import shlex
+import shutil
 import subprocess
+import tempfile
 from unittest import mock
 
 from programs import computations, races
@@ -29,8 +31,10 @@ class ComputingTests(ThreadTest):
 
     def test_the_printed_command_repeats_without_the_cache(self):
         self.write("count.py", computations.PYTHON)
-        first = self.mesh("run", "--", "sh", "-c", "python3 count.py; touch new; false", status=1)
-        with mock.patch.dict(os.environ, XDG_CACHE_HOME=str(self.folder / "empty")):
+        cache = self.enterContext(tempfile.TemporaryDirectory())
+        with mock.patch.dict(os.environ, XDG_CACHE_HOME=cache):
+            first = self.mesh("run", "--", "sh", "-c", "python3 count.py; touch new; false", status=1)
+            shutil.rmtree(cache + "/mesh")
             again = self.mesh(*shlex.split(first.splitlines()[-1].partition(": mesh ")[2]), "--verify", status=1)
         self.assertIn("--count python3:", first)
         self.assertEqual(again.split()[0], first.split()[0])

@@ -114,8 +114,8 @@ class FlakyTests(ThreadTest):
             self.assertTrue(0 <= int(text.split()[0]) - (self.folder / "new").stat().st_mtime <= 3700, text)
             self.assertRegex(text, r"--date 20\d\d-")
             self.scenario('  run process "date +%s; exit 1"')
-            self.mesh("replay", "test.mesh", "--out", "out", status=1)
-            saved = next(self.folder.glob("out/**/scenario.mesh"))
+            self.mesh("fuzz", "test.mesh", "--seeds", "1+1", "--out", "out", status=1)
+            saved = next(self.folder.glob("out/*/scenario.mesh"))
         self.assertRegex(saved.read_text(), r'date "20\d\d-')
         printed = re.search(r"n1 \| (\d+)", self.mesh("replay", saved, "--output", status=1))[1]
         self.assertAlmostEqual(int(printed), int(text.split()[0]), delta=3700)

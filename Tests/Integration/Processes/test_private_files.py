@@ -42,6 +42,7 @@ for line in sys.stdin:
     print('{"done":true,"reusable":true}', flush=True)
 """
 MAELSTROM = """
+#!/usr/bin/python3
 import json, os, sys
 assert os.system("sh script.sh >&2") == 0
 for message in map(json.loads, sys.stdin):
@@ -49,7 +50,7 @@ for message in map(json.loads, sys.stdin):
     body.update(type=body["type"] + "_ok", in_reply_to=body.pop("msg_id"))
     print(json.dumps({"src": message["dest"], "dest": message["src"], "body": body}), flush=True)
 """
-SCENARIO = 'scenario "Test"\nformat 2\nseeds 1..2\nduration 1s\ncluster\n  nodes 1\n'
+SCENARIO = 'scenario "Test"\nformat 2\nseeds 1..2\nduration 4s\ncluster\n  nodes 1\n'
 CONNECTS = """
 import socket, sys
 for kind, path in zip((socket.SOCK_STREAM, socket.SOCK_DGRAM), sys.argv[1:]):
@@ -78,6 +79,7 @@ class FrontEndTests(ThreadTest):
         self.other = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir=os.environ["MESH_BUILD"])))
         self.write("stepped.py", STEPPED)
         self.write("echo.py", MAELSTROM)
+        (self.folder / "echo.py").chmod(0o755)
         self.write("process.mesh", SCENARIO + f'  setup "cd {self.folder} && sh script.sh"\n  run process "sleep 9"\n')
         workload = "workload program mix echo 100% until 200ms\nexpect always program-workload\n"
         self.write("echo.mesh", SCENARIO + '  run program "python3 echo.py"\n' + workload)
@@ -85,7 +87,7 @@ class FrontEndTests(ThreadTest):
     def run_everywhere(self, script, check):
         self.write("script.sh", script)
         results = self.enterContext(tempfile.TemporaryDirectory())
-        test = ["test", "-w", "echo", "--bin", "python3 echo.py", "--node-count", 1, "--time-limit", 1, "--out", results]
+        test = ["test", "-w", "echo", "--bin", "./echo.py", "--node-count", 1, "--time-limit", 1, "--out", results]
         before = [tree(self.base), tree(self.other)]
         for words in (
             ["run", "--", "sh", "script.sh"],

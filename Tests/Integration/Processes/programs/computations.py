@@ -86,17 +86,17 @@ int main(void) { long start = now(), result = loop(1500000000) + loop(1000); pri
 FAULT_IN_LOOP = """
 #include <signal.h>
 #include <ucontext.h>
-extern char first[], last[];
+extern char head[], tail[];
 static void *self = &self;
 static void check(int number, siginfo_t *information, void *context) {
     char *place = (char *)((ucontext_t *)context)->uc_mcontext.gregs[16];
-    _exit(place < first || place >= last);
+    _exit(place < head || place >= tail);
 }
 static void *cut(void *unused) { usleep(100000); self = 0; return 0; }
 int main(void) {
     sigaction(SIGSEGV, &(struct sigaction){.sa_sigaction = check, .sa_flags = SA_SIGINFO}, 0);
     start(cut);
-    asm volatile("first: mov (%%rax), %%rax; jmp first; last: nop; nop" : : "a"(self));
+    asm volatile("head: mov (%%rax), %%rax; jmp head; tail: nop; nop" : : "a"(self));
 }
 """
 

@@ -35,8 +35,9 @@ extension ProcessCluster {
             hosts[host].unreportedLines.append(statement)
         case .preempt(let point):
             guard let preemption = Preemption(point.text) else {
+                // Time slices, which disturb nothing.
                 effectiveLines.insertInOrder(statement)
-                return false
+                return true
             }
             hosts[host].actions.append(.preempt(preemption))
             hosts[host].preemptionLines.append((preemption, statement))

@@ -17,7 +17,7 @@ struct FileIdentities {
     private let kernelDevices: [Int] = ["/proc", "/sys", "/sys/fs/cgroup"].compactMap {
         FileStatus(path: $0)?.id.device
     }
-    private let realStart: Int
+    let realStart: Int
 
     /// The real date, from the clock that stamps files.
     static var realDate: Int {

@@ -7,7 +7,7 @@ extension Tracer {
         else { return }
         let isPlain: Bool = mounts.isInput(path) && !path.bytes.starts(with: "/proc/".utf8)
         for name in isPlain ? [name, path] : [name] where inputs.insert(name.bytes).inserted {
-            events.append(.reads(path: name.bytes.text))
+            events.append(.reads(path: name.bytes.text, isOld: status.changeDate < identities.realStart))
         }
     }
 }

@@ -34,15 +34,19 @@ struct Survey {
                 heavier($0, in: process)
             }
         }
-        process.code.refresh(of: thread)
-        let candidates: [(rank: [Int], stub: CounterStub)] = visits.keys.compactMap { candidate(at: $0, in: thread) }
+        // The process's own map takes part in decisions, so real time must not refresh it.
+        var map: CodeMap = CodeMap()
+        map.refresh(of: thread)
+        let candidates: [(rank: [Int], stub: CounterStub)] = visits.keys.compactMap {
+            candidate(at: $0, in: thread, map)
+        }
         let best: CounterStub? = candidates.sorted { $0.rank.lexicographicallyPrecedes($1.rank) }.map(\.stub).first {
             thread.write(code: thread.read($0.address, 1), at: $0.address)
         }
         return best.map {
             Counter(
                 program: process.program, address: $0.address, code: $0.code,
-                isInFile: process.code[$0.address]?.file.isEmpty == false)
+                isInFile: map[$0.address]?.file.isEmpty == false)
         }
     }
 
@@ -64,11 +68,13 @@ struct Survey {
     }
 
     /// The lowest rank is the best; it is coarse, so that a simple loop gets the same counter wherever it was found.
-    private func candidate(at address: Int, in thread: TracedThread) -> (rank: [Int], stub: CounterStub)? {
+    private func candidate(at address: Int, in thread: TracedThread, _ map: CodeMap) -> (
+        rank: [Int], stub: CounterStub
+    )? {
         let process: TracedProcess = thread.process
         // In a flat profile, few instructions recur soon.
         guard let visit = visits[address], visit.stretches > 1 || stretchCount > 3 && visit.count > 1,
-            let region = process.code[address], !process.patches.refused.contains(address),
+            let region = map[address], !process.patches.refused.contains(address),
             let stub = CounterStub(thread.originalCode(at: address, count: 2 * Instruction.longest), at: address),
             !process.patches.overlaps(stub.range), stub.range.dropFirst().allSatisfy({ visits[$0]?.isTarget != true }),
             !region.file.isEmpty || !stub.instructions.contains(where: \.concernsRuntime)

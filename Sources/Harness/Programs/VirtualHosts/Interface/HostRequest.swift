@@ -23,7 +23,7 @@ package struct HostConditions: Equatable, Sendable {
     /// How many times as long as usual programs may compute before the host asks for a ``Counter``.
     var patience: Int = 1
     package var reportsCalls: Bool = false
-    /// Whether the host reports the files of the machine that programs use, as ``HostEvent/reads(path:)``.
+    /// Whether the host reports the files of the machine that programs use, as ``HostEvent/reads(path:isOld:)``.
     package var reportsInputs: Bool = false
     /// Whether the host reports ``HostEvent/diskCall(_:path:)``, which changes nothing else.
     package var reportsDiskCalls: Bool = false

@@ -56,8 +56,8 @@ package enum HostEvent: Sendable {
     /// The byte that ``HostAction/corruptFile(_:)`` has changed; the path is `nil` if no matching file has data.
     case corrupted(path: String?, offset: Int)
     case threads(ThreadEvent)
-    /// A program uses a file of the machine, if ``HostConditions/reportsInputs``.
-    case reads(path: String)
+    /// A program uses a file of the machine, if ``HostConditions/reportsInputs``; a newer one may be its own.
+    case reads(path: String, isOld: Bool)
 }
 
 extension HostResponse: WireCodable {
@@ -127,7 +127,9 @@ extension HostEvent: WireCodable {
         case .threads(let event):
             writer.byte(16)
             event.encode(into: &writer)
-        case .reads(let path): writer.tag(17, text: path)
+        case .reads(let path, let isOld):
+            writer.tag(17, text: path)
+            writer.flag(isOld)
         }
     }
 
@@ -149,7 +151,7 @@ extension HostEvent: WireCodable {
         case 14: self = .killed(try reader.optionalText())
         case 15: self = try .corrupted(path: reader.optionalText(), offset: reader.integer())
         case 16: self = .threads(try ThreadEvent(from: &reader))
-        case 17: self = .reads(path: try reader.text())
+        case 17: self = try .reads(path: reader.text(), isOld: reader.flag())
         case _: self = .failed(try reader.text())
         }
     }

@@ -46,7 +46,7 @@ package struct VariationPlanner: Sendable {
             let profile: Profile = random.element(of: profiles)
             (variation.processorCount, variation.preemptions) = (profile.processorCount, preemptions(profile, &random))
         }
-        if index > 0, random.number(below: 2) == 0 {
+        if index > 0, random.number(below: 4) == 0 {
             let delays: Int = variation.preemptions.map(\.delay).max() ?? 0
             variation.date = randomDate(&random, lasting: (profiles.last?.duration ?? 0) + delays)
         }
@@ -74,7 +74,8 @@ package struct VariationPlanner: Sendable {
     }
 
     private func preemptions(_ profile: Profile, _ random: inout RandomStream) -> [Preemption] {
-        let kind: Int = random.number(below: 6)
+        let kind: Int = random.number(below: 8)
+        if kind > 5 { return slowThread(profile, &random) }
         if kind == 4, let aimed = profile.delayPastTimeout(limit: delayLimit, &random) { return [aimed] }
         if kind == 5, case let aimed = delaysAfterSends(profile, &random), !aimed.isEmpty { return aimed }
         let breakpointCount: Int = kind == 0 ? 0 : Preemption.addressLimit
@@ -102,11 +103,26 @@ package struct VariationPlanner: Sendable {
         return chosen
     }
 
+    /// Makes one thread late after each of some calls in a row, so that the others overtake it wherever they can.
+    private func slowThread(_ profile: Profile, _ random: inout RandomStream) -> [Preemption] {
+        let process: Profile.Process = Self.process(of: profile, &random)
+        let thread: Profile.Thread = Self.thread(of: process, &random)
+        let count: Int = min(random.magnitude(8, 128), thread.calls - thread.callsAlone + 1)
+        let longest: Int = min(delayLimit / count, Self.usualDelays.longest) / Time.microsecond
+        var late: Preemption = Preemption(program: process.program, delay: random.magnitude(200, longest) * Time.microsecond)
+        (late.process, late.thread) = (process.number, thread.number)
+        let first: Int = max(random.late(of: thread.callsAlone...thread.calls) - count + 1, thread.callsAlone)
+        return (first..<first + count).map { calls in
+            late.calls = calls
+            return late
+        }
+    }
+
     private func delaysAfterSends(_ profile: Profile, _ random: inout RandomStream) -> [Preemption] {
         let count: Int = random.magnitude(1, 8)
         let longest: Int = min(delayLimit / count, Self.usualDelays.longest)
         return (0..<count).compactMap { _ in
-            let delay: Int = random.magnitude(10 * Self.usualDelays.shortest, longest)
+            let delay: Int = random.magnitude(200, longest / Time.microsecond) * Time.microsecond
             return profile.delayAfterSend(by: delay, &random)
         }
     }

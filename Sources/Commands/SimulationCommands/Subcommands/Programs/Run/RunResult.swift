@@ -31,8 +31,8 @@ struct RunResult: Sendable {
     var profile: Profile
     var changes: FileChanges = FileChanges()
     var tests: TestResults = TestResults()
-    /// The real files that it has read.
-    var inputs: [String] = []
+    /// The files that it has read; see ``HostEvent/reads(path:isOld:)``.
+    var inputs: [(path: String, isOld: Bool)] = []
     /// The assertions that some run must satisfy, and whether this one has.
     private(set) var marks: [String: Bool] = [:]
     private(set) var brokenAssertion: String?

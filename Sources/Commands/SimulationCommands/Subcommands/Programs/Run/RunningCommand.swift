@@ -43,7 +43,7 @@ struct RunningCommand {
                 return true
             case .failed(let reason): return end(.unknown, "unknown: \(reason)")
             case .threads(let event): if take(event, duties) { return true }
-            case .reads(let path): result.inputs.append(path)
+            case .reads(let path, let isOld): result.inputs.append((path, isOld))
             case .packet, .sync, .fault, .transferFault, .crashed, .lastProcessExited: break
             case .diskCall, .stopped, .killed, .corrupted: break
             }

@@ -10,7 +10,7 @@ struct SeedSearch {
     private static let calmSeeds: UInt64 = 5
     /// Shrinking a short run takes some tens of trials, and a long one should not take much longer than finding it.
     private static let shrinkTime: Duration = .seconds(60)
-    /// For how long the search goes on for a failure that is more than a late thread.
+    /// For how long the search goes on after a late thread or an unknown run, which say less than other failures.
     private static let furtherSearch: (time: Duration, seeds: UInt64) = (.seconds(30), 1_000)
 
     private let command: SimulatedCommand
@@ -52,24 +52,27 @@ struct SeedSearch {
     private mutating func findFailure(_ runs: inout SeedRuns) throws -> Int32 {
         var best: FailingSeed?
         var end: (time: ContinuousClock.Instant, seeds: UInt64)?
-        while best == nil || best?.lateness != nil {
+        while true {
             var last: SeedRuns.Trial?
             try runs.run { trial in
                 guard try take(trial) else { return false }
-                if !trial.passes { last = trial }
-                return trial.passes && end.map { .now < $0.time && report.passedCount < $0.seeds } != false
+                // Of the runs that are unknown, one is enough.
+                if !trial.passes, best == nil || trial.result.status != 0 && !trial.result.isUnknown { last = trial }
+                return last == nil && end.map { .now < $0.time && report.passedCount < $0.seeds } != false
             }
-            guard let trial = last, best == nil || trial.result.status != 0 && !trial.result.isUnknown else { break }
+            guard let trial = last else { break }
             if let status = try endWithoutSeed(trial, isCalm: runs.count == 1) { return status }
             var failure: FailingSeed = FailingSeed(seed: trial.seed, trial.result)
-            if !options.isInPlace, !trial.result.isUnknown { failure.shrink(command, for: Self.shrinkTime, stop: stop) }
-            if failure.repeats != false || best == nil { best = failure }
-            guard let lateness = failure.lateness, options.planner.mayPreempt else { break }
-            runs.limitDelays(to: lateness.timeout.length / 2)
+            let isUnknown: Bool = trial.result.isUnknown
+            if !options.isInPlace, !isUnknown { failure.shrink(command, for: Self.shrinkTime, stop: stop) }
+            if failure.repeats != false || best?.lateness == nil { best = failure }
+            guard failure.lateness != nil && options.planner.mayPreempt || isUnknown && runs.count > 1, !options.isInPlace else { break }
+            if let lateness = failure.lateness { runs.limitDelays(to: lateness.timeout.length / 2) }
             guard end == nil else { continue }
             end = (.now + Self.furtherSearch.time, report.passedCount + Self.furtherSearch.seeds)
-            Terminal.error("mesh: a late thread alone fails \(command.line(seed: failure.seed, failure.variation))")
-            Terminal.error("mesh: searching on with shorter delays")
+            let verdict: String = isUnknown ? "is unknown" : "fails by a late thread alone"
+            Terminal.error("mesh: seed \(failure.seed) \(verdict): \(command.line(seed: failure.seed, failure.variation))")
+            Terminal.error("mesh: searching on for another failure")
         }
         guard var failure = best else {
             try files.finish()

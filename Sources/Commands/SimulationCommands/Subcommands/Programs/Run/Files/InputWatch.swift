@@ -10,9 +10,10 @@ struct InputWatch {
     private static var now: Int { Int(Date().timeIntervalSince1970 * 1e9) }
 
     /// Takes the inputs of a run that has ended, and returns a file that is no longer as it was at the start.
-    mutating func edited(after inputs: [String]) -> String? {
-        for path in inputs where dates[path] == nil {
+    mutating func edited(after inputs: [(path: String, isOld: Bool)]) -> String? {
+        for (path, isOld) in inputs where dates[path] == nil {
             let date: Int? = HostConnection.changeDate(ofFile: path)
+            if date == nil, isOld { return path }
             // The clock of a file server may be ahead.
             if let date, date > start, date <= Self.now { return path }
             dates[path] = .some(date)
