@@ -29,9 +29,9 @@ class GeneratedHostTests(MeshTest):
 
     def assert_is_as_in_linux(self, *words):
         with self.subTest(words):
-            text = self.mesh("run", "--", "./test", *words)
+            text = re.sub("\n?mesh: discarded .*\n", "", self.mesh("run", "--", "./test", *words))
             if "warning:" not in text:
-                self.assertEqual(text, self.natively(*words).stdout)
+                self.assertEqual(text.rstrip(), self.natively(*words).stdout.rstrip())
 
     def assert_repeats(self, *words):
         with self.subTest(words):

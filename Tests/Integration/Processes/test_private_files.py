@@ -132,6 +132,20 @@ class FrontEndTests(ThreadTest):
             self.assertIn("AssertionError", self.mesh("replay", "test.mesh", "--jobs", 1, status=5))
         self.assertEqual((self.folder / "state").read_text(), "used\n")
 
+    def test_an_edit_during_a_campaign_is_no_pass(self):
+        self.write("script.sh", "echo started\n")
+        for name, edited in (("process.mesh", "script.sh"), ("echo.mesh", "echo.py")):
+            command = [MESH, "replay", name, "--seed", "1..100", "--jobs", "1"]
+            text = (self.folder / name).read_text().replace('setup "', 'run process "sleep 0.1; ')
+            self.write(name, text.replace('  run process "sleep 9"\n', ""))
+            pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+            with self.subTest(name), subprocess.Popen(command, cwd=self.folder, text=True, **pipes) as process:
+                while process.poll() is None:
+                    (self.folder / edited).touch()
+                    time.sleep(0.1)
+                self.assertIn(f"{edited} was changed after Mesh had started", process.communicate()[0])
+                self.assertNotEqual(process.returncode, 0)
+
     def test_mesh_refuses_where_it_cannot_isolate(self):
         self.write("script.sh", "touch new\n")
         script = 'for kind in user mnt; do echo 0 > /proc/sys/user/max_${kind}_namespaces; done; exec "$@"'

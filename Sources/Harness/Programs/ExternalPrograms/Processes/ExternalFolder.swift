@@ -15,8 +15,13 @@ final class ExternalFolder: Sendable {
 
         var variables: [String: String] { ["MESH_FOLDER": root + "/data", "TMPDIR": root + "/tmp"] }
 
+        fileprivate func noteChanges() {
+            if let isolation { PrivateFiles.noteDiscarded(isolation.changes.excluding(PrivateFiles.caches + [root])) }
+        }
+
         /// Returns whether it is as new again; a compiler's cache stays, or each start would compile.
         fileprivate func empty() -> Bool {
+            noteChanges()
             if let isolation { return isolation.undoChanges(except: PrivateFiles.caches) }
             let files = FileManager.default
             return [root + "/data/", root + "/tmp/"].allSatisfy { folder in
@@ -43,6 +48,7 @@ final class ExternalFolder: Sendable {
         if isStepped, place.empty() {
             Self.spare.withLock { $0.append(place) }
         } else {
+            place.noteChanges()
             try? FileManager.default.removeItem(atPath: place.root)
         }
     }

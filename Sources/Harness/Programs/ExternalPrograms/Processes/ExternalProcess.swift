@@ -24,6 +24,7 @@ struct ExternalProcess: Sendable {
     /// Runs a shell command; the program replaces the shell where possible.
     init(_ command: String, in folder: ExternalFolder) throws(ContractViolation) {
         guard !command.isEmpty else { throw ContractViolation(.cannotStart, "has no command") }
+        try PrivateFiles.checkUnedited(command)
         (self.command, self.folder) = (command, folder)
         let (directory, place) = (FileManager.default.currentDirectoryPath, try folder.prepare())
         let change = "cd '\(directory.replacingOccurrences(of: "'", with: "'\\''"))' || exit; "
@@ -58,9 +59,11 @@ struct ExternalProcess: Sendable {
     }
 
     private static func spawn(_ script: String, _ place: ExternalFolder.Place, _ streams: [Int32]) -> pid_t? {
-        // Without this, Python iterates over sets of strings in a different order in each process.
-        let variables: [String] = ProcessInfo.processInfo.environment.merging(["PYTHONHASHSEED": "0"]) { own, _ in own }
-            .merging(place.variables) { _, new in new }.map { "\($0.key)=\($0.value)" }
+        // Without this, Python iterates over sets of strings in a different order in each process, and writes caches.
+        let variables: [String] = ProcessInfo.processInfo.environment.merging([
+            "PYTHONHASHSEED": "0", "PYTHONDONTWRITEBYTECODE": "1",
+        ]) { own, _ in own }
+        .merging(place.variables) { _, new in new }.map { "\($0.key)=\($0.value)" }
         guard let isolation = place.isolation else { return spawnInPlace(script, variables, streams) }
         let result: Int = isolation.spawn(script: script, environment: variables, streams: streams.map(Int.init))
         if result < 0 { errno = Int32(-result) }

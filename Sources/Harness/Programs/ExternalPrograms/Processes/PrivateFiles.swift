@@ -1,4 +1,5 @@
 import Foundation
+import Synchronization
 import VirtualHosts
 
 /// The folders whose changes stay private to the programs under test, unless the user wants them in place.
@@ -17,4 +18,25 @@ package enum PrivateFiles {
         for: [FileManager.default.currentDirectoryPath]
             + ["HOME", "TMPDIR", "CARGO_TARGET_DIR"].compactMap { variables[$0] }
             + caches + ["/tmp", "/var/tmp", "/dev/shm"])
+
+    private static let start: Int = Int(Date().timeIntervalSince1970 * 1e9)
+
+    /// Refuses to start a program that earlier runs have had in another version; only the files in its command are known.
+    static func checkUnedited(_ command: String) throws(ContractViolation) {
+        let (start, now): (Int, Int) = (start, Int(Date().timeIntervalSince1970 * 1e9))
+        for word in command.split(whereSeparator: " \t'\"".contains).map(String.init)
+        where !isInPlace && HostConnection.stamp(ofFile: word) != nil {
+            guard let date = HostConnection.changeDate(ofFile: word), date > start, date <= now else { continue }
+            throw ContractViolation(.cannotStart, "cannot start, because \(word) was changed after Mesh had started")
+        }
+    }
+
+    /// Says once that changes are not kept.
+    static func noteDiscarded(_ changes: FileChanges) {
+        guard let path = changes.paths.first, !hasNoted.exchange(true, ordering: .relaxed) else { return }
+        HostWarnings.printOnce(
+            "mesh: discarding the changes to \(path) and all other files; MESH_IN_PLACE=1 keeps them")
+    }
+
+    private static let hasNoted: Atomic<Bool> = Atomic(false)
 }

@@ -35,6 +35,7 @@ struct VirtualProcess: Sendable {
     init(_ command: String, start: [UInt8], node: NodeID, seed: UInt64, in folder: ExternalFolder)
         throws(ContractViolation)
     {
+        try PrivateFiles.checkUnedited(command)
         let (directory, place) = (FileManager.default.currentDirectoryPath, try folder.prepare())
         let environment = ProcessInfo.processInfo.environment.merging(place.variables) { $1 }.filter { $0.key != "_" }
         let address = HostAddress.node(Int(node.rawValue))

@@ -28,6 +28,7 @@ extension Tracer {
     private func openFile(_ thread: TracedThread) -> Outcome {
         let flags = thread.openFlags
         disk?.log.noticeCloses()
+        checkUnedited(thread.path)
         if conditions.reportsInputs, !flags.has(OpenFlag.writeOnly | OpenFlag.truncate) { reportInput(thread.path) }
         // The folders of `mesh run` may have named pipes from before.
         let mayBePipe: Bool = hasNamedPipes || settings.isInteractive && !mounts.isReadOnly(thread.path)

@@ -1,4 +1,16 @@
 extension Tracer {
+    /// Ends a host that would find another version of a file than the hosts of earlier runs have.
+    func checkUnedited(_ path: Path) {
+        // What has changed since the host began may be its own.
+        guard settings.hasDisk, let status = FileStatus(path: path), status.kind == .regular,
+            status.changeDate > HostServer.start, status.changeDate < identities.realStart,
+            !identities.isKernelFile(status),
+            let name = Descriptor(opening: path, OpenFlag.path)?.name, mounts.isInput(name)
+        else { return }
+        let shown: String = name.bytes.text.replacing(HostSettings.filesFolder, with: settings.folder)
+        fail("\(shown) was changed after Mesh had started; start it again")
+    }
+
     /// Reports, once, a file that the host has not made itself: by its real name, and by the links that have led to it.
     func reportInput(_ path: Path, below folder: String = "/") {
         guard let file = Descriptor(opening: path, OpenFlag.path), let status = file.status, status.kind == .regular,

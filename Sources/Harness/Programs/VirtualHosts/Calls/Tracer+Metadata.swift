@@ -136,16 +136,16 @@ extension Tracer {
     }
 
     private func setTimes(_ thread: TracedThread) -> Outcome {
+        // Go dates each file of its cache that it uses, only to trim that cache, and an overlay would copy them all.
+        if !settings.privateFolders.isEmpty, thread.process.name == "go", thread.path.bytes.contains("/go-build/".utf8)
+        {
+            return .result(0)
+        }
         let followsLinks = !thread[.flags].has(PathFlag.noFollow)
         let times = thread.call.number == .utimensat ? thread.read(thread[.times], 2 * Time.byteCount) : []
         let (access, modification) =
             thread[.times] == 0 ? (Self.presentTime, Self.presentTime) : (times.field(at: 8), times.field(at: 24))
-        // An overlay would copy the whole file, and Go dates each file of its cache that it uses.
-        let isVirtual: Bool =
-            !settings.privateFolders.isEmpty && followsLinks && times.time() != nil && times.time(at: Time.byteCount) != nil
-            && FileStatus(path: thread.path).map { $0.changeDate < identities.realStart } == true
-            && system(.access, thread.path, 2) == 0
-        let (result, fields) = (isVirtual ? 0 : execute(thread), Buffer(count: StatusLayout.plain.size))
+        let (result, fields) = (execute(thread), Buffer(count: StatusLayout.plain.size))
         guard result == 0, system(followsLinks ? .stat : .lstat, thread.path, fields) == 0 else {
             return .result(result)
         }
@@ -155,7 +155,6 @@ extension Tracer {
         }
         let (id, layout) = (FileID(device: fields[0], inode: fields[1]), StatusLayout.plain)
         identities.changeDates[id] = [UInt8](time: clock.date)
-        if isVirtual { for (index, field) in layout.times.prefix(2).enumerated() { fields.write(Array(times[(index * Time.byteCount)...].prefix(Time.byteCount)), at: field) } }
         if access != Self.unchangedTime { identities.accessDates[id] = date(access, at: layout.times[0]) }
         if modification != Self.unchangedTime { identities.dates[id] = date(modification, at: layout.modificationTime) }
         return .result(0)

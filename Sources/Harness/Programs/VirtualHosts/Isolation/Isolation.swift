@@ -40,7 +40,7 @@ package final class Isolation: @unchecked Sendable {
     package var id: Int { host.tracerID }
     /// The folder in which this process sees the private files.
     package var root: String { host.root }
-    package var changes: FileChanges { host.changes }
+    package var changes: FileChanges { memory.freeInodes == pristine ? FileChanges() : host.changes }
 
     /// Starts `/bin/sh` in a process group of its own, and returns its id or the negated error number.
     ///
@@ -58,7 +58,6 @@ package final class Isolation: @unchecked Sendable {
     ///
     /// - Parameter kept: The folders whose changes stay.
     package func undoChanges(except kept: [String]) -> Bool {
-        guard memory.freeInodes != pristine else { return true }
         let paths: [Path] = changes.excluding(kept).changes.map(\.path)
         for path in paths {
             let copy: Path = Path(Array(root.utf8) + path.bytes)

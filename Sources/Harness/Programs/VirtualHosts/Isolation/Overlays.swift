@@ -84,7 +84,8 @@ package enum Overlays {
             let (folder, upper) = (folders[index], "\(place)/\(index)/upper")
             system(.chmod, upper, real.status?.permissions ?? 0o755)
             let layers: String = "lowerdir=\(real.path.bytes.text),upperdir=\(upper),workdir=\(place)/\(index)/work"
-            let result: Int = system(.mount, "overlay", folder, "overlay", 0, layers + ",userxattr")
+            // With `xino`, a file has the device of its folder, and the number by which that lists it.
+            let result: Int = system(.mount, "overlay", folder, "overlay", 0, layers + ",userxattr,xino=on")
             guard result < 0 else { continue }
             if mounts.contains(where: { $0.folder.hasPrefix(folder + "/") }) {
                 try imitate(over: folder, with: upper, copyLimit: copyLimit)

@@ -109,7 +109,8 @@ package struct VariationPlanner: Sendable {
         let thread: Profile.Thread = Self.thread(of: process, &random)
         let count: Int = min(random.magnitude(8, 128), thread.calls - thread.callsAlone + 1)
         let longest: Int = min(delayLimit / count, Self.usualDelays.longest) / Time.microsecond
-        var late: Preemption = Preemption(program: process.program, delay: random.magnitude(200, longest) * Time.microsecond)
+        var late: Preemption = Preemption(
+            program: process.program, delay: random.magnitude(200, longest) * Time.microsecond)
         (late.process, late.thread) = (process.number, thread.number)
         let first: Int = max(random.late(of: thread.callsAlone...thread.calls) - count + 1, thread.callsAlone)
         return (first..<first + count).map { calls in

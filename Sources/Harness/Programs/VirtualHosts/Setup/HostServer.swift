@@ -8,6 +8,9 @@ import CTracer
 package enum HostServer {
     static let argument: String = "--serve-virtual-hosts"
 
+    /// The real date at which the first host was needed.
+    static let start: Int = FileIdentities.realDate
+
     /// The namespaces of mounts, host names, IPC, processes and the network.
     private static let namespaces: Int = 0x6c02_0000
     private static let userNamespace: Int = 0x1000_0000, mountNamespace: Int = 0x2_0000
@@ -17,6 +20,7 @@ package enum HostServer {
     /// Becomes the server if this process was started as one; call it before any thread starts.
     package static func runIfRequested() {
         guard CommandLine.arguments.dropFirst().first == argument else { return }
+        _ = start
         let setName = 15
         system(.prctl, setName, "mesh-host")
         system(.close_range, 4, Int(UInt32.max))

@@ -88,6 +88,7 @@ extension Tracer {
         if settings.takesSamples { restartTimer() }
         process.vforkParent.take()?.wait = nil
         removeTimers { $0.process === process && $0.id != nil }
+        checkUnedited("/proc/\(process.id)/exe")
         if conditions.reportsInputs { reportInput("/proc/\(process.id)/exe") }
         if !processor.canTrap { warnOfRandomDevice(in: thread) }
         let longMode = 0x33

@@ -106,6 +106,9 @@ enum RunSubcommand {
         for unused in variation.preemptions where !result.preemptions.contains(where: { $0.preemption == unused }) {
             Terminal.error("warning: no thread has reached \(unused.text); was the program built anew?")
         }
+        if result.output.last.map({ $0.bytes.last != 10 }) == true, !result.changes.isEmpty || result.reason != nil {
+            Terminal.error("")
+        }
         var files: RunFiles = RunFiles(options)
         if result.status == 0 || !options.collectedPaths.isEmpty { try files.take(result.changes, seed: seed) }
         try files.finish()

@@ -85,7 +85,9 @@ struct SeedRuns {
         }
         if command.options.verifies { trial.difference = command.difference(from: trial.result, seed: seed) }
         // Without this, a seed in place could change the files after the one that ends the search.
-        if !trial.passes, command.options.isInPlace, !command.options.keepsGoing { knowledge.end.min(index, ordering: .relaxed) }
+        if !trial.passes, command.options.isInPlace, !command.options.keepsGoing {
+            knowledge.end.min(index, ordering: .relaxed)
+        }
         return trial
     }
 }

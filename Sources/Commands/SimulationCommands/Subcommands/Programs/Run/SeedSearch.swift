@@ -66,12 +66,15 @@ struct SeedSearch {
             let isUnknown: Bool = trial.result.isUnknown
             if !options.isInPlace, !isUnknown { failure.shrink(command, for: Self.shrinkTime, stop: stop) }
             if failure.repeats != false || best?.lateness == nil { best = failure }
-            guard failure.lateness != nil && options.planner.mayPreempt || isUnknown && runs.count > 1, !options.isInPlace else { break }
+            guard failure.lateness != nil && options.planner.mayPreempt || isUnknown && runs.count > 1,
+                !options.isInPlace
+            else { break }
             if let lateness = failure.lateness { runs.limitDelays(to: lateness.timeout.length / 2) }
             guard end == nil else { continue }
             end = (.now + Self.furtherSearch.time, report.passedCount + Self.furtherSearch.seeds)
             let verdict: String = isUnknown ? "is unknown" : "fails by a late thread alone"
-            Terminal.error("mesh: seed \(failure.seed) \(verdict): \(command.line(seed: failure.seed, failure.variation))")
+            Terminal.error(
+                "mesh: seed \(failure.seed) \(verdict): \(command.line(seed: failure.seed, failure.variation))")
             Terminal.error("mesh: searching on for another failure")
         }
         guard var failure = best else {
