@@ -84,6 +84,14 @@ class FlakyTests(ThreadTest):
                     again = shlex.split(re.findall(r"^ +mesh (run .*)", text, re.M)[-1])
                     self.assertIn(report.replace("RESULT", failing), self.mesh(*again, status=1))
 
+    def test_a_test_that_sometimes_has_no_result_is_not_stable(self):
+        self.write("started", '{"Action": "run", "Test": "hangs"}\n')
+        self.write("passed", '{"Action": "pass", "Test": "hangs"}\n')
+        script = "{}; [ $(od -An -N1 -tu1 /dev/urandom) -lt 128 ] && cat passed"
+        for start, kind in (("cat started", "flaky"), ("true", "unknown")):
+            text = self.mesh("run", "--seed", "1..9", "--keep-going", "--", "sh", "-c", script.format(start), status=1)
+            self.assertRegex(text, f"(?m)^{kind} +hangs: ")
+
     def test_without_a_report_the_command_is_one_test(self):
         self.assertIn("1 stable, 0 broken", self.mesh("run", "--seed", "1..3", "--keep-going", "--", "true"))
         self.assertIn("0 stable, 1 broken", self.mesh("run", "--seed", "1..3", "--keep-going", "false", status=1))

@@ -1,4 +1,4 @@
-"""Tests that no front end changes a real file or reaches a socket of the machine, and how runs hand their files over."""
+"""Tests that no front end changes a real file or reaches a socket of the machine, and what runs hand over."""
 
 import os
 import pathlib
@@ -106,7 +106,7 @@ class FrontEndTests(ThreadTest):
         for seed in sample(6):
             rng = random.Random(seed)
             steps = [rng.choice(STEPS).format(*rng.sample(NAMES, 2)) for _ in range(30)]
-            script = "\n".join([f"OTHER={self.other}", "echo mine > proof && grep mine proof || exit", *steps, "true\n"])
+            script = "\n".join([f"OTHER={self.other}", "echo mine > own && grep mine own || exit", *steps, "true\n"])
             self.run_everywhere(script, lambda before: self.assertEqual([tree(self.base), tree(self.other)], before))
 
     def test_no_socket_of_the_machine_answers(self):
@@ -201,6 +201,18 @@ class RunFileTests(ThreadTest):
                 action(self.folder / "source")
                 self.assertIn("source was changed during the search", process.communicate()[0])
             self.assertEqual(process.returncode, 3)
+
+    def test_no_seed_is_blamed_for_a_new_file_or_link(self):
+        for script, change in (("test ! -e lock", "touch lock"), ("grep first link", "ln -sf second link")):
+            subprocess.run("echo first > first; echo > second; ln -sf first link", shell=True, cwd=self.folder, check=True)
+            command = [MESH, "run", "--seed", "1..1000000", "--", "sh", "-c", script]
+            with subprocess.Popen(command, cwd=self.folder, text=True, stderr=subprocess.PIPE) as process:
+                time.sleep(3)
+                subprocess.run(change, shell=True, cwd=self.folder, check=True)
+                self.assertIn(f"{change.split()[-1]} was changed during the search", process.communicate()[1])
+
+    def test_a_failure_names_the_file_that_was_read_only(self):
+        self.assertIn("/etc/mesh-test cannot be made private", self.mesh("run", "mkdir", "/etc/mesh-test", status=1))
 
     def test_a_folder_is_renamed_while_samples_are_taken(self):
         (self.folder / "old").mkdir()

@@ -2,7 +2,6 @@
 
 import json
 import os
-import re
 import shlex
 import subprocess
 from unittest import mock
@@ -124,7 +123,8 @@ class VerdictTests(ThreadTest):
     def test_assertions_of_antithesis_count(self):
         def script(kind, holds):
             line = json.dumps({"antithesis_assert": {"message": "claim", "assert_type": kind, "condition": holds}})
-            return ["--", "sh", "-c", f"file=$ANTITHESIS_SDK_LOCAL_OUTPUT; [ -d ${{file%/*}} ] && echo '{line}' >> $file"]
+            write = f"file=$ANTITHESIS_SDK_LOCAL_OUTPUT; [ -d ${{file%/*}} ] && echo '{line}' >> $file"
+            return ["--", "sh", "-c", write]
 
         self.enterContext(mock.patch.dict(os.environ, ANTITHESIS_SDK_LOCAL_OUTPUT="mine.jsonl"))
         self.mesh("run", *script("always", True))

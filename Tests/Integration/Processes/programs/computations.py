@@ -78,8 +78,15 @@ static long loop(long rounds) {
     asm volatile("LOOP" : "+a"(result), "+c"(rounds) : : "xmm0", "xmm1", "memory");
     return result;
 }
-static long now(void) { struct timespec t; clock_gettime(CLOCK_MONOTONIC, &t); return t.tv_sec * 1000 + t.tv_nsec / 1000000; }
-int main(void) { long start = now(), result = loop(1500000000) + loop(1000); printf("%ld %ld\\n", result, now() - start); }
+static long now(void) {
+    struct timespec time;
+    clock_gettime(CLOCK_MONOTONIC, &time);
+    return time.tv_sec * 1000 + time.tv_nsec / 1000000;
+}
+int main(void) {
+    long start = now(), result = loop(1500000000) + loop(1000);
+    printf("%ld %ld\\n", result, now() - start);
+}
 """
 
 # It follows a list to a null pointer, and its handler must see that fault in the program's own code.

@@ -21,7 +21,7 @@ package enum PrivateFiles {
 
     private static let start: Int = Int(Date().timeIntervalSince1970 * 1e9)
 
-    /// Refuses to start a program that earlier runs have had in another version; only the files in its command are known.
+    /// Refuses a program of which earlier runs have had another version, as far as its command names its files.
     static func checkUnedited(_ command: String) throws(ContractViolation) {
         let (start, now): (Int, Int) = (start, Int(Date().timeIntervalSince1970 * 1e9))
         for word in command.split(whereSeparator: " \t'\"".contains).map(String.init)

@@ -95,7 +95,7 @@ struct VirtualProcess: Sendable {
                 events.append(end(.silent, "is in an endless loop, in \(thread.title)"))
             case .leak(let text): HostWarnings.warnOnce(text)
             case .packet, .sync, .fault, .transferFault, .needsInput, .crashed, .lastProcessExited, .call: break
-            case .diskCall, .stopped, .killed, .corrupted, .threads, .reads: break
+            case .diskCall, .stopped, .killed, .corrupted, .threads, .reads, .looksUp, .cannotChange: break
             }
         }
         if partialLine.count > ExternalProcess.byteLimit {

@@ -82,7 +82,7 @@ struct HostEffects {
             guard context.node != NodeID(0) else { return abort(text, &observers) }
             fail(ProcessProperties.crashes, "on \(name), \(text)", label: "endless loop", &observers)
         case .reads(let path, _): if observers.hasTrace { observers.cluster.inputs.insert(path) }
-        case .needsInput, .killed, .corrupted, .threads: break
+        case .needsInput, .killed, .corrupted, .threads, .looksUp, .cannotChange: break
         }
     }
 

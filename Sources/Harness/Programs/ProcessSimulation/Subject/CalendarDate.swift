@@ -11,11 +11,12 @@ package struct CalendarDate {
 
     /// The variable `MESH_DATE`, or else the next full hour, which is after the making of every file and certificate.
     ///
-    /// Runs within one hour thus start alike. The last hour of a day has its last minute instead.
+    /// Runs within one hour thus start alike. The last hour of a day is divided further, up to its last minute.
     package static let todayText: String = {
         if let text = ProcessInfo.processInfo.environment["MESH_DATE"] { return text }
         let (now, minute, hour, day): (Int, Int, Int, Int) = (Int(Date().timeIntervalSince1970), 60, 3_600, 86_400)
-        let start: Int = min((now / hour + 1) * hour, (now / day + 1) * day - minute)
+        let step: Int = now % day < day - hour ? hour : 10 * minute
+        let start: Int = min((now / step + 1) * step, (now / day + 1) * day - minute)
         return CalendarDate(nanoseconds: max(start, now + 1) * second).text
     }()
 

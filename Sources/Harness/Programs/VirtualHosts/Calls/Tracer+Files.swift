@@ -29,7 +29,10 @@ extension Tracer {
         let flags = thread.openFlags
         disk?.log.noticeCloses()
         checkUnedited(thread.path)
-        if conditions.reportsInputs, !flags.has(OpenFlag.writeOnly | OpenFlag.truncate) { reportInput(thread.path) }
+        if conditions.reportsInputs, !flags.has(OpenFlag.writeOnly | OpenFlag.truncate) {
+            reportInput(thread.path)
+            reportLookup(by: thread, reads: true)
+        }
         // The folders of `mesh run` may have named pipes from before.
         let mayBePipe: Bool = hasNamedPipes || settings.isInteractive && !mounts.isReadOnly(thread.path)
         guard mayBePipe || flags.has(OpenFlag.create | OpenFlag.truncate | OpenFlag.append) else { return .pass }
@@ -48,7 +51,11 @@ extension Tracer {
         if status.kind == .pipe, thread.has(.flags), !flags.has(OpenFlag.path) {
             return openPipe(path, status.id, thread)
         }
-        return flags.has(OpenFlag.truncate) ? resize(Descriptor(opening: path, OpenFlag.path), to: 0, thread) : .pass
+        if flags.has(OpenFlag.truncate) { _ = resize(Descriptor(opening: path, OpenFlag.path), to: 0, thread) }
+        guard !settings.privateFolders.isEmpty, status.kind == .regular,
+            flags.has(OpenFlag.writeOnly | OpenFlag.readWrite), !thread.call.wasExecuted
+        else { return .pass }
+        return .result(execute(thread))
     }
 
     private func create(_ path: Path, _ thread: TracedThread) -> Outcome {

@@ -17,7 +17,13 @@ extension Tracer {
     func emulateMetadataCall(_ call: SystemCall, _ thread: TracedThread) -> Outcome? {
         let (place, usageSize) = (thread[.buffer], 120)
         // A script may depend on a file of its own that it only looks for.
-        if conditions.reportsInputs, thread.has(.path) { reportInput(thread.path, below: HostSettings.filesFolder) }
+        if conditions.reportsInputs, thread.has(.path) {
+            if settings.hasDisk {
+                reportInput(thread.path, below: HostSettings.filesFolder)
+            } else {
+                reportLookup(by: thread, reads: false)
+            }
+        }
         switch call {
         case .stat, .fstat, .lstat, .newfstatat: return writeStatus(thread)
         case .statx:

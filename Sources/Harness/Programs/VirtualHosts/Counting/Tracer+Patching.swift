@@ -36,7 +36,7 @@ extension Tracer {
         }
     }
 
-    /// Called before a thread runs. The last counter whose code is still missing gets a breakpoint.
+    /// Called before a thread runs; the last counter whose code is still missing gets a breakpoint.
     func armCounters(of thread: TracedThread) {
         let process: TracedProcess = thread.process
         // Such a process has the memory of its parent.

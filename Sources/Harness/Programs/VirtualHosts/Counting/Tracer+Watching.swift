@@ -19,7 +19,7 @@ struct Backlog {
 /// Looking at a thread changes nothing about a run, and a counter takes effect at the start of a step. Only a loop
 /// without calls cannot wait for that: it gets its counter at once, and ``RecordedHost`` takes the step again.
 extension Tracer {
-    /// The backlogs at which a survey begins. Most programs stay below both, and so never depend on real time.
+    /// The backlogs at which a survey begins; most programs stay below both, and so never depend on real time.
     private static let limits: (sinceCall: Int, total: Int) = (80 * Time.millisecond, Time.second)
     /// The stretches after which a survey has failed.
     private static let longestSurvey: Int = 32
@@ -116,7 +116,7 @@ extension Tracer {
                 return .refused
             }
             fail(
-                "the time for which \(thread.title) computes cannot be counted, since its loop has no room for a counter"
+                "the time for which \(thread.title) computes cannot be counted: its loop has no room for a counter"
             )
             return .done
         }

@@ -58,6 +58,10 @@ package enum HostEvent: Sendable {
     case threads(ThreadEvent)
     /// A program uses a file of the machine, if ``HostConditions/reportsInputs``; a newer one may be its own.
     case reads(path: String, isOld: Bool)
+    /// The same for a name that a program on a host without a disk merely looks up.
+    case looksUp(path: String)
+    /// A program could not change a file, because no overlay can make that private.
+    case cannotChange(path: String)
 }
 
 extension HostResponse: WireCodable {
@@ -130,6 +134,8 @@ extension HostEvent: WireCodable {
         case .reads(let path, let isOld):
             writer.tag(17, text: path)
             writer.flag(isOld)
+        case .looksUp(let path): writer.tag(18, text: path)
+        case .cannotChange(let path): writer.tag(19, text: path)
         }
     }
 
@@ -152,6 +158,8 @@ extension HostEvent: WireCodable {
         case 15: self = try .corrupted(path: reader.optionalText(), offset: reader.integer())
         case 16: self = .threads(try ThreadEvent(from: &reader))
         case 17: self = try .reads(path: reader.text(), isOld: reader.flag())
+        case 18: self = .looksUp(path: try reader.text())
+        case 19: self = .cannotChange(path: try reader.text())
         case _: self = .failed(try reader.text())
         }
     }

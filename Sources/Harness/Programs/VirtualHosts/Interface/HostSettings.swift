@@ -13,7 +13,7 @@ package struct HostSettings: Equatable, Sendable {
     package static let filesFolder: String = "/run/mesh/files"
     /// The file whose lines are reported as ``HostEvent/Stream/assertions``.
     package static let assertionsFile: String = "/run/mesh/assertions"
-    /// The same on a host without a disk. It does not exist, but its folder must, or an SDK turns itself off.
+    /// The same on a host without a disk; it does not exist, but its folder must, or an SDK turns itself off.
     package static let assertionsPath: String = "/dev/shm/mesh-assertions"
 
     package var address: Int

@@ -3,7 +3,7 @@
 /// An error, as the negative result of a system call.
 enum Errno {
     static let noChild: Int = -10, otherDevice: Int = -18, illegalSeek: Int = -29, deadlock: Int = -35
-    static let noOption: Int = -92, aborted: Int = -103, removed: Int = -43
+    static let noOption: Int = -92, aborted: Int = -103, removed: Int = -43, readOnly: Int = -30, overflow: Int = -75
     static let permission: Int = -1, noEntry: Int = -2, noProcess: Int = -3, interrupted: Int = -4, io: Int = -5
     static let noReader: Int = -6, badDescriptor: Int = -9, again: Int = -11, access: Int = -13, fault: Int = -14
     static let invalid: Int = -22, noSpace: Int = -28, brokenPipe: Int = -32, notImplemented: Int = -38

@@ -22,9 +22,9 @@ package struct Profile: Sendable {
     /// The compilers, build tools and test runners that are programs of their own; a delay there tests nothing.
     private static let tools: Set<Substring> = Set(
         """
-        ar as asm buildid cargo cc cc1 cc1plus cgo clang clang__ cmake collect2 compile ctest c__ gcc gmake go g__ javac \
-        ld ld.gold ld.lld link make ninja rust-lld rustc rustdoc rustup swift swift-build swift-driver swift-frontend \
-        swift-test swiftc test2json vet
+        ar as asm buildid cargo cc cc1 cc1plus cgo clang clang__ cmake collect2 compile ctest c__ gcc gmake go g__ \
+        javac ld ld.gold ld.lld link make ninja rust-lld rustc rustdoc rustup swift swift-build swift-driver \
+        swift-frontend swift-test swiftc test2json vet
         """.split(separator: " "))
 
     /// Runtimes start other threads with another number.

@@ -223,6 +223,7 @@ extension Tracer {
             }
             resume(thread)
         case .result(let result):
+            if result < 0 { reportIfUnchangeable(result, of: thread) }
             if thread.call.hasTellingResult { digest.mix(result) }
             thread.finishCall(result)
             if let access { stop(after: access) }

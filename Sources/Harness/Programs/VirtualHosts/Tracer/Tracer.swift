@@ -40,6 +40,8 @@ final class Tracer {
     var searchedPrograms: Set<FileID> = []
     /// The paths that were given to ``reportInput(_:below:)``.
     var inputs: Set<[UInt8]> = []
+    /// The same for ``reportLookup(by:reads:)``.
+    var lookups: Set<[UInt8]> = []
     /// What ``HostAction/reuseSetup`` takes, and when that setup ends.
     var preparedDisk: PreparedDisk?
     var setupEnd: Int?

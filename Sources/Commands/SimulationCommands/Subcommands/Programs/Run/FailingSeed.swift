@@ -10,8 +10,8 @@ struct FailingSeed {
 
         var text: String {
             let (length, excess) = (Units.rounded(timeout.length), Units.rounded(timeout.excess))
-            return
-                "mesh: it fails only because \(thread) is \(excess) later than a timeout of \(length) in \(timeout.title)"
+            return "mesh: it fails only because \(thread) is \(excess) later than a timeout of \(length) "
+                + "in \(timeout.title)"
         }
     }
 
@@ -78,11 +78,13 @@ struct FailingSeed {
         let fixed: VariationPlanner = command.options.planner
         var size: Int = fixed.preemptions == nil ? variation.preemptions.count : 0
         while size > 0 {
+            let before: Int = variation.preemptions.count
             for start in stride(from: 0, to: variation.preemptions.count, by: size).reversed() {
                 let part: Set<Preemption> = Set(variation.preemptions.dropFirst(start).prefix(size))
                 _ = attempt { $0.preemptions.removeAll(where: part.contains) }
             }
-            size = size == 1 ? 0 : (size + 1) / 2
+            // One delay may have been needed only to make up for another.
+            size = size == 1 && variation.preemptions.count == before ? 0 : (size + 1) / 2
         }
         _ = attempt { $0.date = fixed.date ?? fixed.today }
         _ = attempt { $0.processorCount = fixed.processorCount ?? 1 }
@@ -121,7 +123,9 @@ struct FailingSeed {
             let head: String = "mesh: at \(Units.rounded(thread.time)), \(thread.title) is \(preemption.summary)"
             let isTried: Bool = mayRun && index >= result.preemptions.count - Self.explainedLimit.tried
             let run: RunResult? = isTried ? command.run(seed: seed, variation, .init(explained: preemption)) : nil
-            delays.insert(([head] + (run?.explanation ?? []).map { "    \($0)" }, run?.explainsOwnCode == true), at: 0)
+            let stack: [String] = (run?.explanation ?? []).map { "    \($0)" }
+            let isNew: Bool = !delays.contains { $0.lines.dropFirst().elementsEqual(stack) }
+            delays.insert(([head] + stack, isNew && run?.explainsOwnCode == true), at: 0)
         }
         let shown = (delays.contains(where: \.isOwn) ? delays.filter(\.isOwn) : delays).suffix(
             Self.explainedLimit.shown)

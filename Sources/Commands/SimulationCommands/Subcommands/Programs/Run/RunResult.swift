@@ -33,6 +33,9 @@ struct RunResult: Sendable {
     var tests: TestResults = TestResults()
     /// The files that it has read; see ``HostEvent/reads(path:isOld:)``.
     var inputs: [(path: String, isOld: Bool)] = []
+    var lookups: [String] = []
+    /// The last file that it could not change.
+    var unchangeable: String?
     /// The assertions that some run must satisfy, and whether this one has.
     private(set) var marks: [String: Bool] = [:]
     private(set) var brokenAssertion: String?
@@ -51,7 +54,9 @@ struct RunResult: Sendable {
     private var cachedLine: String? {
         let lines: [String] = text.split(separator: "\n").map(String.init)
         // A build that has nothing to do is usual before a test, so it counts only if it is the whole command.
-        if program == "make", lines.count == 1, lines[0].hasSuffix("' is up to date.") { return lines[0] }
+        if program == "make", lines.count == 1, lines[0].contains(/' is up to date.$|Nothing to be done for/) {
+            return lines[0]
+        }
         return lines.first { line in
             Self.cacheMarks.contains { line.hasPrefix($0.start) && line.contains($0.end) }
         }
@@ -78,7 +83,10 @@ struct RunResult: Sendable {
     /// The lines that say why it has ended, and what may keep it from repeating.
     var remarks: [String] {
         let late: String = "a long computation was counted only from its middle, so the next run may differ"
-        return [reason, isRepeatable ? nil : late].compactMap { $0.map { "mesh: \($0)" } }
+        let readOnly: String? = unchangeable.map {
+            "\($0) cannot be made private, and so was read-only; see --in-place"
+        }
+        return [reason, isRepeatable ? nil : late, status == 0 ? nil : readOnly].compactMap { $0.map { "mesh: \($0)" } }
     }
 
     func failsLike(_ other: RunResult) -> Bool {

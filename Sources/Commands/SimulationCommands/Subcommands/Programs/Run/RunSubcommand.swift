@@ -22,7 +22,7 @@ enum RunSubcommand {
                 isRepeatable: true),
             Option(
                 name: "--count", value: "COUNTERS",
-                summary: "time computations as a printed command says; off for not at all"),
+                summary: "the counters of a printed command, or none; off makes computing free"),
             Option(
                 name: "--keep-going", value: nil, summary: "run all seeds; list each test as stable, broken or flaky"),
             Option(
@@ -70,6 +70,9 @@ enum RunSubcommand {
         }
         if arguments.operands[0].hasSuffix(".mesh") {
             throw UsageError("\"mesh run\" takes a program", hint: "run a scenario with \"mesh replay\"")
+        }
+        if let word = arguments.operands.first(where: { $0.contains(/^\/dev\/fd\/\d\d+$/) }) {
+            throw UsageError("the command does not inherit \(word)", hint: "make that pipe inside it, with bash -c")
         }
         let options: RunOptions = try RunOptions(arguments)
         let command: SimulatedCommand = SimulatedCommand(options)

@@ -44,6 +44,8 @@ struct RunningCommand {
             case .failed(let reason): return end(.unknown, "unknown: \(reason)")
             case .threads(let event): if take(event, duties) { return true }
             case .reads(let path, let isOld): result.inputs.append((path, isOld))
+            case .looksUp(let path): result.lookups.append(path)
+            case .cannotChange(let path): result.unchangeable = path
             case .packet, .sync, .fault, .transferFault, .crashed, .lastProcessExited: break
             case .diskCall, .stopped, .killed, .corrupted: break
             }

@@ -3,7 +3,7 @@ import MeshCore
 import Synchronization
 import VirtualHosts
 
-/// Runs the seeds of a range in parallel, each on another machine and with other preemptions, and delivers them in order.
+/// Runs the seeds of a range in parallel, each with another variation, and delivers them in order.
 struct SeedRuns {
     struct Trial: Sendable {
         let seed: UInt64
@@ -38,7 +38,7 @@ struct SeedRuns {
 
     func limitDelays(to limit: Int) { knowledge.planner.withLock { $0.delayLimit = min($0.delayLimit, limit) } }
 
-    /// Runs further seeds until `take` returns `false`. The first runs alone, since the others learn from it.
+    /// Runs further seeds until `take` returns `false`; the first runs alone, since the others learn from it.
     mutating func run(while take: (Trial) throws -> Bool) throws {
         let (command, stop, knowledge, seeds) = (command, stop, knowledge, command.options.seeds)
         var (line, nextLog, isOver) = (StatusLine(), Self.logInterval, false)

@@ -37,7 +37,7 @@ struct SeedSearch {
 
     /// Returns `false` if the files have changed, so that the trial does not count.
     private mutating func take(_ trial: SeedRuns.Trial) throws -> Bool {
-        editedFile = editedFile ?? inputs.edited(after: trial.result.inputs)
+        editedFile = editedFile ?? inputs.edited(after: trial.result)
         guard editedFile == nil else { return false }
         if trial.passes { report.passedCount += 1 }
         try files.take(trial.result.changes, seed: trial.seed)
@@ -82,7 +82,7 @@ struct SeedSearch {
             guard let (status, text) = doubt(after: runs.count) else { return try report.pass() }
             return try report.end(status, text)
         }
-        if let path = editedFile ?? inputs.edited(after: []) {
+        if let path = editedFile ?? inputs.edited(among: []) {
             Terminal.error("warning: \(path) was changed after seed \(failure.seed) had failed")
         }
         failure.result.printOutput()
@@ -101,13 +101,14 @@ struct SeedSearch {
         guard result.hasNotStarted || isCalm && !result.isUnknown && failsInEveryCalmRun(trial) else { return nil }
         result.printOutput()
         var failure: FailingSeed = FailingSeed(seed: trial.seed, result)
-        let lines: [String] = result.reason == nil ? [] : failure.explain(command, mayRun: !stop.isRaised).dropLast()
+        let lines: [String] =
+            result.reason == nil ? result.remarks : failure.explain(command, mayRun: !stop.isRaised).dropLast()
         try files.finish()
         for line in lines + [RunFiles.save(result.changes, seed: trial.seed)].compactMap({ $0 }) {
             Terminal.error(line)
         }
         let broken: String =
-            "the command is broken, not flaky: it fails in all \(Self.calmSeeds) seeds that ran without any delay, as in "
+            "the command is broken, not flaky: it fails in all \(Self.calmSeeds) seeds without any delay, as in "
             + command.line(seed: trial.seed, failure.variation)
         let text: String = result.hasNotStarted ? "the command cannot be started" : broken
         _ = try report.end(result.hasNotStarted ? .unknown : .failure, text, output: result.text)

@@ -99,7 +99,8 @@ struct SimulatedCommand: Sendable {
             }
         } else if duties.explainsDeadlock, let thread = run.endlessThread {
             run.result.explanation = ThreadStacks(of: run).describe(thread).lines.map { "    \($0)" }
-        } else if duties.explainsDeadlock, run.result.isStuck {
+        } else if run.result.isStuck, duties.explainsDeadlock || run.result.isUnknown {
+            // The stacks may prove a deadlock.
             run.result.takeStacks(ThreadStacks(of: run).describeAll())
         } else if let (preemption, thread) = run.result.preemptions.last, preemption == duties.explained {
             (run.result.explanation, run.result.explainsOwnCode) = ThreadStacks(of: run).describe(thread)

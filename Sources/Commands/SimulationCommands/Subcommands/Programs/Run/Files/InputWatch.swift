@@ -7,10 +7,27 @@ struct InputWatch {
     /// The date of each file's last change; `nil` for one that only a run has had.
     private var dates: [String: Int?] = [:]
 
+    /// Whether each name that runs have looked up did really exist, after the first of them.
+    private var names: [String: Bool] = [:]
+
     private static var now: Int { Int(Date().timeIntervalSince1970 * 1e9) }
 
-    /// Takes the inputs of a run that has ended, and returns a file that is no longer as it was at the start.
-    mutating func edited(after inputs: [(path: String, isOld: Bool)]) -> String? {
+    /// Takes a run that has ended, and returns a file that is no longer as it was at the start.
+    mutating func edited(after run: RunResult) -> String? {
+        for path in run.lookups where names[path] == nil {
+            names[path] = HostConnection.changeDate(ofFile: path) != nil
+        }
+        // Other programs make and remove many files, which matters only if it may explain a failure.
+        let moved: [String] =
+            run.status == 0
+            ? []
+            : run.lookups.filter { path in
+                names[path].map { $0 != (HostConnection.changeDate(ofFile: path) != nil) } == true
+            }
+        return moved.min() ?? edited(among: run.inputs)
+    }
+
+    mutating func edited(among inputs: [(path: String, isOld: Bool)]) -> String? {
         for (path, isOld) in inputs where dates[path] == nil {
             let date: Int? = HostConnection.changeDate(ofFile: path)
             if date == nil, isOld { return path }

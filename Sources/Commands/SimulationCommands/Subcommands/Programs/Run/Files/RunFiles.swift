@@ -1,7 +1,7 @@
 import Foundation
 import VirtualHosts
 
-/// What becomes of the files that runs have changed: they are discarded, unless the user has chosen them or the run fails.
+/// Discards what runs have changed, unless the user has chosen it or the run fails.
 struct RunFiles {
     /// The folder, in the working directory, that has one for each seed with what `--collect` names.
     static let outputFolder: String = "mesh-output"
@@ -10,6 +10,7 @@ struct RunFiles {
     private let project: String = FileManager.default.currentDirectoryPath
     /// Holds the output until the last run has ended, since each must find the same files.
     private var staging: String?
+    private var collected: Set<String> = []
     private var discarded: Set<String> = []
 
     init(_ options: RunOptions) { chosen = options.collectedPaths }
@@ -19,9 +20,10 @@ struct RunFiles {
         for path in chosen where changes.paths.contains(where: { $0.isIn([path]) }) {
             let folder: String = try staging ?? Self.makeFolder()
             staging = folder
+            collected.insert(path)
             let name: Substring = path.isIn([project]) ? path.dropFirst(project.count) : path[...]
             guard changes.copy(path, to: "\(folder)/seed-\(seed)\(name)") else {
-                throw UsageError("cannot copy \(path) to \(folder)")
+                throw UsageError("cannot copy \(path) to \(folder)", hint: "is a file unreadable, or that disk full?")
             }
         }
     }
@@ -37,9 +39,8 @@ struct RunFiles {
             }
             try? files.removeItem(atPath: staging)
             Terminal.error("mesh: the collected files are in \(Self.outputFolder)/")
-        } else if !chosen.isEmpty {
-            Terminal.error("warning: no run has written to \(chosen.joined(separator: " or "))")
         }
+        for path in chosen where !collected.contains(path) { Terminal.error("warning: no run has written to \(path)") }
         let own: [String] = discarded.filter { $0.isIn([project]) }.map { String($0.dropFirst(project.count + 1)) }
         guard let first = own.min() ?? discarded.min() else { return }
         let rest: String =

@@ -68,7 +68,8 @@ struct RunReport {
         let counts: [String] = ["stable", "broken", "flaky"].map { kind in
             "\(tests.count { $0.entry.kind == kind }) \(kind)"
         }
-        Terminal.print(counts.joined(separator: ", "))
+        let unknown: Int = tests.count { $0.entry.kind == "unknown" }
+        Terminal.print(counts.joined(separator: ", ") + (unknown == 0 ? "" : ", \(unknown) unknown"))
         if let doubt {
             Terminal.error("mesh: \(doubt.text)")
             cases.append((commandName, (doubt.status == .failure, doubt.text, doubt.text)))

@@ -12,11 +12,15 @@ struct TestResults: Sendable {
     /// Whether each test that was not skipped has passed every time.
     private(set) var passes: [String: Bool] = [:]
 
+    /// The tests that have begun and not ended, which have hung or crashed if the output ends so.
+    private var running: Set<String> = []
+
     var failed: Set<String> { Set(passes.filter { !$0.value }.keys) }
 
     init() {}
 
     init(output: [UInt8], changes: FileChanges) {
+        defer { for name in running { passes[name] = false } }
         read(output)
         for (path, source) in changes.files where [".xml", ".json", ".jsonl"].contains(where: path.hasSuffix) {
             if Files.isRegularFile(source), let bytes = try? Files.bytes(source, limit: Self.sizeLimit) { read(bytes) }
@@ -26,6 +30,18 @@ struct TestResults: Sendable {
     private mutating func note(_ parts: String?..., passes isPass: Bool) {
         let name: String = parts.compactMap { $0 }.filter { !$0.isEmpty }.joined(separator: ".")
         passes[name] = isPass && passes[name] != false
+    }
+
+    /// Takes an event of Go or of libtest.
+    private mutating func note(event: String, of name: String) {
+        switch event {
+        case "run", "cont", "started": running.insert(name)
+        case "pause", "skip", "ignored": running.remove(name)
+        case "pass", "ok", "fail", "failed":
+            running.remove(name)
+            note(name, passes: !event.hasPrefix("fail"))
+        case _: break
+        }
     }
 
     private mutating func read(_ bytes: [UInt8]) {
@@ -38,11 +54,11 @@ struct TestResults: Sendable {
     }
 
     private mutating func read(_ json: JSON) {
-        if let name = json["Test"]?.string, let action = json["Action"]?.string, ["pass", "fail"].contains(action) {
-            note(json["Package"]?.string, name, passes: action == "pass")
+        if let name = json["Test"]?.string, let action = json["Action"]?.string {
+            note(event: action, of: [json["Package"]?.string, name].compactMap { $0 }.joined(separator: "."))
         }
-        if json["type"]?.string == "test", let event = json["event"]?.string, ["ok", "failed"].contains(event) {
-            note(json["name"]?.string, passes: event == "ok")
+        if json["type"]?.string == "test", let name = json["name"]?.string, let event = json["event"]?.string {
+            note(event: event, of: name)
         }
         for test in (json["testResults"]?.array ?? []).flatMap({ $0["assertionResults"]?.array ?? [] }) {
             guard let status = test["status"]?.string, ["passed", "failed"].contains(status) else { continue }

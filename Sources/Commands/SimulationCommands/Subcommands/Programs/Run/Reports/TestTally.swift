@@ -3,11 +3,20 @@ struct TestTally {
     struct Entry {
         var runCount: Int = 0
         var failureCount: Int = 0
+        /// The runs that have failed as a whole, before it had a result; it may be their cause.
+        var missedCount: Int = 0
         /// The simplest run in which it has failed.
         var example: FailingSeed?
 
-        var kind: String { failureCount == 0 ? "stable" : failureCount == runCount ? "broken" : "flaky" }
-        var rate: String { "\(failureCount) of \(runCount) failed" }
+        var kind: String {
+            failureCount == 0
+                ? (missedCount == 0 ? "stable" : "unknown") : failureCount == runCount ? "broken" : "flaky"
+        }
+
+        var rate: String {
+            "\(failureCount) of \(runCount) failed"
+                + (missedCount == 0 ? "" : ", and \(missedCount) more had no result")
+        }
     }
 
     /// Stands for a run that has failed although none of its tests has, as after a crash.
@@ -15,11 +24,16 @@ struct TestTally {
 
     private var entries: [String: Entry] = [:]
     private var runCount: Int = 0
+    /// For each run that has failed as a whole, the tests with a result.
+    private var partialRuns: [Set<String>] = []
 
     mutating func add(_ run: FailingSeed) {
         runCount += 1
         var passes: [String: Bool] = run.result.tests.passes
-        if run.result.status != 0, run.result.tests.failed.isEmpty { passes[Self.wholeCommand] = false }
+        if run.result.status != 0, run.result.tests.failed.isEmpty {
+            passes[Self.wholeCommand] = false
+            partialRuns.append(Set(passes.keys))
+        }
         for (name, isPass) in passes {
             var entry: Entry = entries[name] ?? Entry()
             entry.runCount += 1
@@ -37,7 +51,8 @@ struct TestTally {
     var tests: [(name: String, entry: Entry)] {
         var all: [String: Entry] = entries
         if !hasTests || all[Self.wholeCommand] != nil { all[Self.wholeCommand, default: Entry()].runCount = runCount }
-        func order(_ entry: Entry) -> Int { ["stable", "broken", "flaky"].firstIndex(of: entry.kind) ?? 0 }
+        for name in all.keys { all[name]?.missedCount = partialRuns.count { !$0.contains(name) } }
+        func order(_ entry: Entry) -> Int { ["stable", "unknown", "broken", "flaky"].firstIndex(of: entry.kind) ?? 0 }
         return all.sorted { (order($0.value), $0.key) < (order($1.value), $1.key) }.map { ($0.key, $0.value) }
     }
 }
