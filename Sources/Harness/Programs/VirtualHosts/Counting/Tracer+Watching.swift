@@ -83,7 +83,11 @@ extension Tracer {
     func examine(_ thread: TracedThread) -> StepResult {
         let process: TracedProcess = thread.process
         guard !thread.isInCall, !thread.isReadingClock else { return .refused }
-        if settings.takesSamples, !process.patches.isInStub(thread[.rip]) { sampleRunning(thread) }
+        if settings.takesSamples, !process.patches.isInStub(thread[.rip]),
+            case .stopped(let status) = sampleRunning(thread)
+        {
+            return .stopped(status)
+        }
         guard needsSurvey(thread) else { return .refused }
         var addresses: [Int] = []
         let result: StepResult = step(thread) { _ in

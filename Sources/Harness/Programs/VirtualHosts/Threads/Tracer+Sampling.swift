@@ -46,15 +46,27 @@ extension Tracer {
     }
 
     /// Takes a thread that the timer has stopped.
-    func sampleRunning(_ thread: TracedThread) {
+    func sampleRunning(_ thread: TracedThread) -> StepResult {
         sampler.count += 1
         if sampler.count % Self.samplesPerPeriod == 0 {
             let doublings: Int = min(sampler.count / Self.samplesPerPeriod, 8)
             setTimer(min(Self.periods.shortest << doublings, Self.periods.longest))
         }
-        let addresses: [Int] = sampler.count % 4 == 1 ? thread.codeAddressesOnStack : []
+        var addresses: [Int] = sampler.count % 4 == 1 ? thread.codeAddressesOnStack : []
         if thread.process.code[thread[.rip]] == nil { thread.process.code.refresh(of: thread) }
-        note([thread[.rip]] + addresses, of: thread, after: thread.callCount)
+        addresses.append(thread[.rip])
+        var result: StepResult = .refused
+        // A short thread of a JVM gets few samples, and its stack shows nothing of the code that it interprets.
+        if thread.process.code[thread[.rip]]?.file.isEmpty == true, thread.number > 1, !thread.wasFollowed {
+            thread.wasFollowed = true
+            let limit: Int = addresses.count + Self.stepsPerFunction
+            result = step(thread) { _ in
+                addresses.append(thread[.rip])
+                return addresses.count < limit
+            }
+        }
+        note(addresses, of: thread, after: thread.callCount)
+        return result == .done ? .refused : result
     }
 
     /// Takes each of a thread's first calls, and ever fewer of the later ones.
@@ -147,7 +159,9 @@ extension Tracer {
         for address in addresses where sampler.known.count < Self.sampleLimit && thread.process.code[address] != nil {
             // What a thread has done alone is news again once it has company.
             let phase: Int = min(thread.process.threadCount, 2)
-            guard sampler.known.insert(sample(address, of: thread, after: phase)).inserted else { continue }
+            var key: CodeSample = sample(address, of: thread, after: phase)
+            key.time = 0
+            guard sampler.known.insert(key).inserted else { continue }
             events.append(.threads(.sample(sample(address, of: thread, after: calls))))
         }
     }

@@ -86,6 +86,8 @@ final class TracedThread: Waiter {
     var lastCallTime: Int = 0
     /// The time before which it does not run.
     var lateUntil: Int = 0
+    /// Whether the sampler has stepped through some of its compiled code.
+    var wasFollowed: Bool = false
     var meter: Meter = Meter()
     /// The addresses in its debug registers.
     var breakpoints: [Int] = []
