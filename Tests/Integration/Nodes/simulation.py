@@ -32,6 +32,7 @@ duration 1h
 
 cluster
   nodes {hosts}
+  date "2020-09-13T12:26:40Z"
   files "{files}"
   spin-limit 120s
   run process "{variables} exec /usr/bin/python3 -S $MESH_FILES/hosts/agent.py"

@@ -43,7 +43,7 @@ class ComputingTests(ThreadTest):
     def test_a_counter_changes_no_result(self):
         for name, loop in computations.LOOPS.items():
             with self.subTest(name):
-                self.build(computations.ASSEMBLY.replace("LOOP", loop.replace("%", "%%")), "-O1")
+                self.build(computations.ASSEMBLY.replace("LOOP", loop.replace("%", "%%")), "-O1", "-mno-red-zone")
                 expected = subprocess.check_output(["./test"], cwd=self.folder, text=True).split()[0]
                 result, milliseconds = self.mesh("run", "--", "./test").split()
                 self.assertEqual(result, expected)

@@ -34,6 +34,7 @@ def scenario(seed, files):
         f'scenario "One writer, seed {seed}"\nformat 2\nduration {AUDIT + 2}s\n\ncluster',
         f'nodes {len(hosts)}\n  files "{files}"',
         f'setup "umask 077; cp -r $MESH_FILES/{len(hosts)}/$MESH_HOST node; {create}"',
+        'date "2020-09-13T12:26:40Z"',
         f'run process "$MESH_FILES/mesh node run node & {attach} & {APPLICATION} run {"force" * forces} && wait"',
     ]
     text = "\n  ".join(lines) + "\n\ndisk\n  torn-writes on\n\ntimeline\n  " + "\n  ".join(timeline) + "\n"

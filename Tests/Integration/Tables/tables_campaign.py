@@ -62,6 +62,7 @@ def scenario(seed: int, files: pathlib.Path) -> tuple[str, int]:
         f'scenario "Attached databases, seed {seed}"\nformat 2\nduration {AUDIT + 2}s\n\ncluster',
         f'nodes {len(hosts)}\n  files "{files}"',
         f'setup "umask 077; cp -r $MESH_FILES/{len(hosts)}/$MESH_HOST node && {APPLICATION} create {options}"',
+        'date "2020-09-13T12:26:40Z"',
         f'run process "{cleaning}$MESH_FILES/mesh node run node & {ATTACH} & {APPLICATION} run {options} && wait"',
     ]
     return "\n  ".join(lines) + "\n\ndisk\n  torn-writes on\n\ntimeline\n  " + "\n  ".join(timeline) + "\n", len(hosts)

@@ -68,6 +68,7 @@ LANGUAGES = {
 LOOPS = {
     "shorter than a jump": "1: dec %rcx; jnz 1b; mov %rcx, %rax",
     "carries a flag around": "clc; 1: adc $3, %rax; rcl %rax; dec %rcx; jnz 1b",
+    "saves its flags": "1: pushf; add %rcx, %rax; popf; add $1, %rax; sub $9, %rcx; jg 1b",
     "is entered in its middle": "jmp 2f; 1: add %rcx, %rax; 2: xor $5, %eax; dec %rcx; jnz 1b",
     "reads a global": "1: addq $3, count(%rip); dec %rcx; jnz 1b; mov count(%rip), %rax",
     "uses vectors": "pxor %xmm0, %xmm0; 1: movq %rcx, %xmm1; paddq %xmm1, %xmm0; dec %rcx; jnz 1b; movq %xmm0, %rax",

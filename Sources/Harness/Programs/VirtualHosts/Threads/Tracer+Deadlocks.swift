@@ -93,13 +93,15 @@ extension Tracer {
         for process in processes {
             let target: TracedThread? = id == 0 ? process.threads.first : process.threads.first { $0.id == id }
             guard let target, let signal = dumpSignal(of: target) else { continue }
-            // The others must not change what is shown.
-            if signal == Signal.abort || !process.code.regions.contains(where: { $0.file.hasSuffix("libjvm.so") }) {
-                for thread in process.threads { thread.lateUntil = now + Time.second }
+            let isJava: Bool = process.code.regions.contains { $0.file.hasSuffix("libjvm.so") }
+            // The others must not change what is shown. Java needs them, and must stop the target before it ends.
+            for thread in isJava ? [target] : process.threads {
+                thread.lateUntil = now + (isJava ? 10 * Time.millisecond : Time.second)
             }
-            target.lateUntil = 0
-            system(.tgkill, process.id, target.id, signal)
-            alert(target)
+            let receiver: TracedThread = isJava ? process.threads[0] : target
+            receiver.lateUntil = 0
+            system(.tgkill, process.id, receiver.id, signal)
+            alert(receiver)
             events.append(.threads(.dumps(process: process.id)))
         }
     }

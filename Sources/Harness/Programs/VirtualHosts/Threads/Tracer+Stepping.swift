@@ -38,7 +38,7 @@ extension Tracer {
             // All threads share the word in which a stub keeps a register.
             guard thread.process.patches.isInStub(thread[.rip]) || continues(code) else { return .done }
             // A trap of the sampler may have hidden the instruction.
-            guard Self.mayStep([thread.process.traps[thread[.rip]] ?? code[0]] + code.dropFirst().prefix(1)) else {
+            guard Self.mayStep([thread.process.traps[thread[.rip]] ?? code[0]] + code.dropFirst().prefix(3)) else {
                 return .refused
             }
             thread.resume(Trace.singleStep)
@@ -48,9 +48,11 @@ extension Tracer {
         }
     }
 
+    /// `pushf` would show the program the flag for single steps, and after `popf` or `iret` the kernel leaves it set.
     private static func mayStep(_ code: [UInt8]) -> Bool {
-        let (pushFlags, systemCall): (UInt8, [UInt8]) = (0x9c, [0x0f, 0x05])
-        return code[0] != pushFlags && !code.starts(with: systemCall)
+        let operation: ArraySlice<UInt8> = code.drop { $0 == 0x66 || $0 >> 4 == 4 }
+        let (movesFlags, systemCall): ([UInt8?], [UInt8]) = ([0x9c, 0x9d, 0xcf], [0x0f, 0x05])
+        return !movesFlags.contains(operation.first) && !operation.starts(with: systemCall)
     }
 }
 
