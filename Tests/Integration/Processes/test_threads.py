@@ -102,6 +102,11 @@ class WaitTests(ThreadTest):
         self.build(races.DEADLOCK_BESIDE_TIMER)
         self.assertIn("some threads wait for each other forever", self.mesh("run", "--", "./test", status=1))
 
+    def test_a_stack_of_swift_has_its_names_and_lines(self):
+        self.write("stuck.swift", "import Glibc\nfunc rest(for _: Int) { pause() }\nrest(for: 1)\n")
+        subprocess.run(["swiftc", "-g", "stuck.swift"], cwd=self.folder, check=True)
+        self.assertIn("in rest(for:) at stuck.swift:2", self.mesh("run", "--", "./stuck", status=1))
+
     def test_python_prints_its_own_stacks(self):
         self.write("stuck.py", "import threading\ndef stuck():\n    threading.Event().wait()\nstuck()\n")
         self.assertIn("in stuck at stuck.py:3", self.mesh("run", "--", "python3", "stuck.py", status=1))

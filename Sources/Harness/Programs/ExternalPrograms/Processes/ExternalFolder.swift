@@ -38,6 +38,9 @@ final class ExternalFolder: Sendable {
     /// The emptied places of stepped processes that have ended; making one can take longer than starting a process.
     private static let spare: Mutex<[Place]> = Mutex([])
 
+    /// An exit waits a moment for each host that is still there.
+    static func dropSpares() { spare.withLock { $0 = [] } }
+
     init(isStepped: Bool, run: UInt64? = nil) {
         (self.isStepped, self.run) = (isStepped, run)
     }

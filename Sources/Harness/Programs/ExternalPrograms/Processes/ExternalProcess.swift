@@ -236,11 +236,8 @@ package enum ExternalPool {
 
     /// Kills all idle and all shared processes.
     package static func endAll() {
-        let waiting = idle.withLock { idle in
-            defer { idle = [] }
-            return idle
-        }
-        for process in waiting { process.end() }
+        while let process = idle.withLock({ $0.popLast() }) { process.end() }
         SharedProcess.endAll()
+        ExternalFolder.dropSpares()
     }
 }

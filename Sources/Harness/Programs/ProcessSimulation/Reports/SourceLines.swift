@@ -6,12 +6,24 @@ package enum SourceLines {
     package static func describe(offset: Int, in file: String) -> String {
         let hexadecimal: String = "0x" + String(offset, radix: 16)
         guard !file.isEmpty else { return "in code that the program has compiled, at \(hexadecimal)" }
+        let name: String = URL(fileURLWithPath: file).lastPathComponent
+        guard let (function, path, line) = locate(offset: offset, in: file) else {
+            return "in \(name) at \(hexadecimal)"
+        }
+        let source: Substring = path.split(separator: "/").last ?? path
+        return "in \(readable(function)) " + (line.isEmpty ? "of \(name)" : "at \(source):\(line)")
+    }
+
+    /// The line is empty if the file has no debug information.
+    package static func locate(offset: Int, in file: String) -> (function: Substring, path: Substring, line: Substring)?
+    {
         let address: Int? = address(ofOffset: offset, in: file)
         let text: String? = address.flatMap { output(of: ["addr2line", "-fC", "-e", file, String($0, radix: 16)]) }
-        let (lines, name) = ((text ?? "").split(separator: "\n"), URL(fileURLWithPath: file).lastPathComponent)
-        guard lines.count == 2, lines[0] != "??" else { return "in \(name) at \(hexadecimal)" }
-        let line: Substring = lines[1].split(separator: " (")[0].split(separator: "/").last ?? "?"
-        return "in \(readable(lines[0])) " + (line.contains("?") ? "of \(name)" : "at \(line)")
+        guard case let lines = (text ?? "").split(separator: "\n"), lines.count == 2, lines[0] != "??" else {
+            return nil
+        }
+        let place = lines[1].prefixMatch(of: /(.*):([1-9]\d*)/)
+        return (lines[0], place?.1 ?? "", place?.2 ?? "")
     }
 
     /// Demangles a name of Swift, and leaves out the hashes and the generic arguments of Rust and C++.

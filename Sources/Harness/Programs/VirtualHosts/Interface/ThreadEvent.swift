@@ -37,6 +37,8 @@ package struct ThreadReport: Sendable {
     package var processID: Int
     /// See ``Preemption/thread``.
     package var number: Int
+    /// Whether its process has started no other thread.
+    package var isAlone: Bool
     /// Such as `thread 2 of server "worker"`.
     package var title: String
     /// What it waits for; empty if it can run.
@@ -130,6 +132,7 @@ extension ThreadEvent: WireCodable {
 extension ThreadReport: WireCodable {
     package func encode(into writer: inout WireWriter) {
         for value in [id, processID, number] { writer.integer(value) }
+        writer.flag(isAlone)
         for text in [title, activity] { writer.text(text) }
         for value in [time, calls] { writer.integer(value) }
         writer.text(file)
@@ -138,7 +141,8 @@ extension ThreadReport: WireCodable {
 
     package init(from reader: inout WireReader) throws(WireError) {
         try self.init(
-            id: reader.integer(), processID: reader.integer(), number: reader.integer(), title: reader.text(),
+            id: reader.integer(), processID: reader.integer(), number: reader.integer(), isAlone: reader.flag(),
+            title: reader.text(),
             activity: reader.text(),
             time: reader.integer(), calls: reader.integer(), file: reader.text(), offset: reader.integer())
     }

@@ -64,7 +64,8 @@ extension TracedThread {
         if process.code[address] == nil { process.code.refresh(of: self) }
         let region: CodeMap.Region? = process.code[address].flatMap { $0.file.isEmpty ? nil : $0 }
         return ThreadReport(
-            id: id, processID: process.id, number: number, title: title, time: time, calls: callCount,
+            id: id, processID: process.id, number: number, isAlone: process.threadCount == 1, title: title, time: time,
+            calls: callCount,
             file: region?.file ?? "",
             offset: region.map { address - $0.addresses.lowerBound + $0.offset } ?? address)
     }

@@ -124,7 +124,8 @@ struct FailingSeed {
             let isTried: Bool = mayRun && index >= result.preemptions.count - Self.explainedLimit.tried
             let run: RunResult? = isTried ? command.run(seed: seed, variation, .init(explained: preemption)) : nil
             let stack: [String] = (run?.explanation ?? []).map { "    \($0)" }
-            let isNew: Bool = !delays.contains { $0.lines.dropFirst().elementsEqual(stack) }
+            // A delay before a process has a second thread only shifts the order in which they later run.
+            let isNew: Bool = !thread.isAlone && !delays.contains { $0.lines.dropFirst().elementsEqual(stack) }
             delays.insert(([head] + stack, isNew && run?.explainsOwnCode == true), at: 0)
         }
         let shown = (delays.contains(where: \.isOwn) ? delays.filter(\.isOwn) : delays).suffix(

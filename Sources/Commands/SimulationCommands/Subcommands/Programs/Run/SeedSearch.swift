@@ -116,7 +116,7 @@ struct SeedSearch {
     }
 
     private func failsInEveryCalmRun(_ trial: SeedRuns.Trial) -> Bool {
-        !options.isInPlace
+        !options.isInPlace && trial.result.preemptions.isEmpty
             && (1..<Self.calmSeeds).allSatisfy {
                 let run: RunResult = command.run(seed: trial.seed &+ $0, trial.result.variation, .init()) { _ in
                     !stop.isRaised

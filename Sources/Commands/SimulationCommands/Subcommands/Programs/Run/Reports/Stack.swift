@@ -19,8 +19,14 @@ struct Stack {
             "org.gradle.",
         ]
 
+        /// How the names of a runtime's functions begin in the program's executable.
+        private static let foreignNames: [String] = [
+            "??", "_", "<", "std::", "core::", "alloc::", "test::", "runtime.", "$ss", "$sS",
+        ]
+
         /// Whether it is in the user's own source.
         var isOwn: Bool {
+            guard !file.isEmpty else { return !Self.foreignNames.contains(where: function.hasPrefix) }
             guard !line.isEmpty, !Self.foreignFolders.contains(where: file.contains) else { return false }
             if [".java", ".kt", ".scala"].contains(where: file.hasSuffix) {
                 return !Self.foreignPackages.contains(where: function.hasPrefix)
@@ -75,10 +81,28 @@ struct Stack {
         return stacks
     }
 
-    /// Reads a line of gdb's `backtrace`.
-    static func frame(inBacktrace line: Substring) -> Frame? {
-        line.wholeMatch(of: /#\d+ +(.*?) \([^()]*\)(?: at (.*):(\d+)| from (.*))?/).map {
-            Frame(function: $0.1, file: $0.2 ?? $0.4 ?? "", line: $0.3 ?? "")
+    /// Reads a line of gdb's `backtrace` for a process of this machine.
+    static func frame(inBacktrace line: Substring, of process: Int) -> Frame? {
+        let pattern = /#\d+ +(?:0x(\w+) in )?(.*?) \([^()]*\)(?: at (.*):(\d+)| from (.*))?/
+        guard let match = line.wholeMatch(of: pattern) else { return nil }
+        let frame: Frame = Frame(function: match.2, file: match.3 ?? match.5 ?? "", line: match.4 ?? "")
+        // gdb does not read the lines of Swift. A caller's address is that after its call.
+        guard frame.file.isEmpty, frame.function != "??", let address = match.1.flatMap({ Int($0, radix: 16) }),
+            let offset = offset(of: address - 1, in: process),
+            let place = SourceLines.locate(offset: offset, in: "/proc/\(process)/exe")
+        else { return frame }
+        return Frame(function: frame.function, file: place.path, line: place.line)
+    }
+
+    /// Where an address of a process is in the file that it maps.
+    private static func offset(of address: Int, in process: Int) -> Int? {
+        let map: Data? = try? FileHandle(forReadingAtPath: "/proc/\(process)/maps")?.readToEnd()
+        for line in String(decoding: map ?? Data(), as: UTF8.self).split(separator: "\n") {
+            let numbers: [Int] = line.split { $0 == "-" || $0 == " " }.compactMap { Int($0, radix: 16) }
+            if numbers.count > 2, (numbers[0]..<numbers[1]).contains(address) {
+                return address - numbers[0] + numbers[2]
+            }
         }
+        return nil
     }
 }

@@ -34,7 +34,11 @@ struct ThreadStacks {
         var groups: [(title: String, lines: [String], count: Int)] = []
         for stack in all.contains(where: \.hasOwnFrame) ? all.filter(\.hasOwnFrame) : all {
             let lines: [String] = stack.lines
-            if !lines.isEmpty, let index = groups.firstIndex(where: { $0.lines == lines }) {
+            if !lines.isEmpty,
+                let index = groups.firstIndex(where: {
+                    $0.lines == lines && Self.activity(in: $0.title) == Self.activity(in: stack.title)
+                })
+            {
                 groups[index].count += 1
             } else {
                 groups.append((stack.title, lines, 1))
@@ -94,6 +98,8 @@ struct ThreadStacks {
             ?? stacks.first { $0.title.hasPrefix("goroutine ") && !$0.title.hasPrefix("goroutine 0 ") }
     }
 
+    private static func activity(in title: String) -> Substring? { title.firstMatch(of: /waits .*/)?.output }
+
     /// Leaves out the addresses and the priorities.
     private static func shortened(_ title: String) -> String {
         if let java = title.prefixMatch(of: /".*"/) { return "the Java thread \(java.output)" }
@@ -119,7 +125,7 @@ struct ThreadStacks {
         var stacks: [Int: [Stack.Frame]] = [:]
         for process in Set(threads.compactMap { ids[$0.processID] }) {
             let settings: [String] = [
-                "sysroot /proc/\(process)/root", "auto-load off", "debuginfod enabled off", "print address off",
+                "sysroot /proc/\(process)/root", "auto-load off", "debuginfod enabled off",
                 "print frame-arguments none", "filename-display absolute", "width 0",
             ]
             let command: [String] =
@@ -129,7 +135,7 @@ struct ThreadStacks {
             for line in (SourceLines.output(of: command) ?? "").split(separator: "\n") {
                 if line.hasPrefix("Thread "), let match = line.firstMatch(of: /(?:LWP|process) (\d+)/) {
                     current = ids.first { $0.value == Int(match.1) }?.key
-                } else if let current, let frame = Stack.frame(inBacktrace: line) {
+                } else if let current, let frame = Stack.frame(inBacktrace: line, of: process) {
                     stacks[current, default: []].append(frame)
                 }
             }
