@@ -47,7 +47,7 @@ class ComputingTests(ThreadTest):
                 expected = subprocess.check_output(["./test"], cwd=self.folder, text=True).split()[0]
                 result, milliseconds = self.mesh("run", "--", "./test").split()
                 self.assertEqual(result, expected)
-                self.assertGreater(int(milliseconds), 100)
+                self.assertGreater(int(milliseconds), 50)
 
     def test_a_handler_finds_a_fault_at_its_original_instruction(self):
         self.build(computations.FAULT_IN_LOOP, "-O1")

@@ -103,6 +103,12 @@ class FlakyTests(ThreadTest):
         self.mesh(*again, status=1)
         self.assertNotIn("only because", self.search("--", "./test", "racy", status=7)[0])
 
+    def test_a_thread_is_late_after_the_send_that_a_point_names(self):
+        self.build(races.LATE_NOTE)
+        for sends, status in ((16, 0), (18, 1)):
+            self.mesh("run", "--preempt", f"program=test,sends={sends},for=5ms", "--", "./test", status=status)
+        self.assertIn("in serve at test.c", self.search("--", "./test")[0])
+
     def test_the_report_of_one_seed_has_its_output(self):
         self.mesh("run", "--junit", "out.xml", "--", "sh", "-c", "echo $((6 * 7))x; false", status=1)
         self.assertIn("42x", ElementTree.parse(self.folder / "out.xml").find(".//failure").text)

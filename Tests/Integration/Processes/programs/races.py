@@ -118,3 +118,21 @@ int main(int count, char **words) {
     return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) || execv(words[1], words + 1);
 }
 """
+
+# The server notes a request only after its last reply, and the client checks that note soon after.
+LATE_NOTE = """
+#include <sys/socket.h>
+static int ends[2];
+static void *serve(void *unused) {
+    for (char byte; read(ends[1], &byte, 1); ) write(ends[1], "", 1), count++;
+    return 0;
+}
+int main(void) {
+    socketpair(AF_UNIX, SOCK_STREAM, 0, ends);
+    start(serve);
+    char byte;
+    for (int i = 0; i < 9; i++) write(ends[0], "", 1), read(ends[0], &byte, 1);
+    usleep(1000);
+    return count != 9;
+}
+"""

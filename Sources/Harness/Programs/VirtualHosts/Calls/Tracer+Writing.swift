@@ -32,6 +32,10 @@ extension Tracer {
                 descriptor.withoutBlocking { system(.write, descriptor, bytes, bytes.count) }
             }
         case .socket:
+            if !thread.call.isRetry {
+                thread.process.sendCount += 1
+                thread.lastSend = thread.process.sendCount
+            }
             guard let socket = files[status] as? Socket else { return writeUnixSocket(descriptor, transfer, thread) }
             guard socket.isStream else { return sendDatagram(socket, descriptor, transfer, thread) }
             // As when the kernel has that feature turned off.

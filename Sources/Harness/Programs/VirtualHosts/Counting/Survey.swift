@@ -74,14 +74,16 @@ struct Survey {
         let process: TracedProcess = thread.process
         // In a flat profile, few instructions recur soon.
         guard let visit = visits[address], visit.stretches > 1 || stretchCount > 3 && visit.count > 1,
-            let region = map[address], !process.patches.refused.contains(address),
-            let stub = CounterStub(thread.originalCode(at: address, count: 2 * Instruction.longest), at: address),
-            !process.patches.overlaps(stub.range), stub.range.dropFirst().allSatisfy({ visits[$0]?.isTarget != true }),
+            let region = map[address], !process.patches.refused.contains(address), !process.patches.isInStub(address),
+            let stub = CounterStub(thread.originalCode(at: address, count: CounterStub.longestCode), at: address),
+            !process.patches.overlaps(stub.range),
+            stub.range.prefix(CounterStub.jumpLength).dropFirst().allSatisfy({ visits[$0]?.isTarget != true }),
             !region.file.isEmpty || !stub.instructions.contains(where: \.concernsRuntime)
         else { return nil }
         let pass: Int = stepCount / visit.count
         let misfit: Int = abs(pass.leadingZeroBitCount - Self.idealPass.leadingZeroBitCount) / 2
         let isSlow: Int = stub.instructions[0].overwritesFlags ? 0 : 1
-        return ([-visit.stretches, pass > Tracer.longestPass ? 1 : 0, misfit, isSlow, address], stub)
+        let isWhole: Bool = stub.isLoop && pass <= stub.instructions.count + 1
+        return ([-visit.stretches, pass > Tracer.longestPass ? 1 : 0, isWhole ? -1 : misfit, isSlow, address], stub)
     }
 }

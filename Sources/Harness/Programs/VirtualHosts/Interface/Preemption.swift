@@ -9,6 +9,8 @@ package struct Preemption: Hashable, Sendable {
     package var thread: Int?
     /// How many calls the thread must have made.
     package var calls: Int = 0
+    /// Which of its process's sends to a socket it must have made; unlike its calls, that number outlasts a schedule.
+    package var sends: Int = 0
     /// The instruction that it must then reach, and how often; without one, it is late after that call.
     package var address: Int?
     package var hits: Int = 1
@@ -36,7 +38,8 @@ package struct Preemption: Hashable, Sendable {
     package var text: String {
         let fields: [String?] = [
             "program=\(program)", process == 1 ? nil : "process=\(process)", thread.map { "thread=\($0)" },
-            calls == 0 ? nil : "calls=\(calls)", address.map { "at=0x\(String($0, radix: 16))" },
+            calls == 0 ? nil : "calls=\(calls)", sends == 0 ? nil : "sends=\(sends)",
+            address.map { "at=0x\(String($0, radix: 16))" },
             hits == 1 ? nil : "hits=\(hits)", steps == 0 ? nil : "steps=\(steps)",
             "for=\(delay / Time.microsecond)us",
         ]
@@ -70,6 +73,7 @@ extension Preemption {
         self.init(program: String(program), delay: unit * Int(count))
         (process, thread) = (number("process", from: 1) ?? 1, number("thread", from: 1))
         (calls, address) = (number("calls", from: 0) ?? 0, number("at", from: 1))
+        sends = number("sends", from: 1) ?? 0
         if address != nil { (hits, steps) = (number("hits", from: 1) ?? 1, number("steps", from: 0) ?? 0) }
         guard isValid, fields.isEmpty else { return nil }
     }
@@ -78,13 +82,16 @@ extension Preemption {
 extension Preemption: WireCodable {
     package func encode(into writer: inout WireWriter) {
         writer.text(program)
-        for number in [delay, process, thread ?? -1, calls, address ?? -1, hits, steps] { writer.integer(number) }
+        for number in [delay, process, thread ?? -1, calls, address ?? -1, hits, steps, sends] {
+            writer.integer(number)
+        }
     }
 
     package init(from reader: inout WireReader) throws(WireError) {
         try self.init(program: reader.text(), delay: reader.integer())
         (process, thread, calls) = try (reader.integer(), reader.optionalInteger(), reader.integer())
         (address, hits, steps) = try (reader.optionalInteger(), reader.integer(), reader.integer())
+        sends = try reader.integer()
     }
 }
 

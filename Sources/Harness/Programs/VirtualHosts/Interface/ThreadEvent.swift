@@ -71,9 +71,9 @@ package struct CodeSample: Hashable, Sendable {
     /// Whether the program has started no other thread yet.
     var isAlone: Bool
     var time: Int
-    /// For a call: the nanoseconds for which it waits at most, and whether it sends to a socket or a pipe.
+    /// For a call: the nanoseconds for which it waits at most, and the number of the thread's last send.
     var timeout: Int = 0
-    var isSend: Bool = false
+    var sends: Int = 0
 }
 
 extension ThreadEvent: WireCodable {
@@ -91,8 +91,7 @@ extension ThreadEvent: WireCodable {
             for number in [sample.process, sample.thread, sample.calls, sample.address] { writer.integer(number) }
             writer.byte(sample.origin.rawValue)
             writer.flag(sample.isAlone)
-            for number in [sample.time, sample.timeout] { writer.integer(number) }
-            writer.flag(sample.isSend)
+            for number in [sample.time, sample.timeout, sample.sends] { writer.integer(number) }
         case .stalled(let isCertain): writer.tag(3, isCertain ? 1 : 0)
         case .described(let report):
             writer.byte(4)
@@ -118,7 +117,7 @@ extension ThreadEvent: WireCodable {
                 CodeSample(
                     program: reader.text(), process: reader.integer(), thread: reader.integer(),
                     calls: reader.integer(), address: reader.integer(), origin: reader.choice(), isAlone: reader.flag(),
-                    time: reader.integer(), timeout: reader.integer(), isSend: reader.flag()))
+                    time: reader.integer(), timeout: reader.integer(), sends: reader.integer()))
         case 3: self = .stalled(isCertain: try reader.integer() == 1)
         case 4: self = .described(try ThreadReport(from: &reader))
         case 5: self = .dumps(process: try reader.integer())

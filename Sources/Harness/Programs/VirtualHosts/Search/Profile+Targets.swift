@@ -21,13 +21,14 @@ extension Profile {
 
     /// Makes a thread late right after it has sent something, so that the reply can overtake its next step.
     func delayAfterSend(by delay: Int, _ random: inout RandomStream) -> Preemption? {
-        let senders: [[CodeSample]] = testedProcesses.flatMap(\.threads).map { $0.callSamples.filter(\.isSend) }.filter
-        {
-            !$0.isEmpty
-        }
+        let senders: [(process: Process, count: Int)] = testedProcesses.map { process in
+            (process, process.threads.flatMap(\.callSamples).map(\.sends).max() ?? 0)
+        }.filter { $0.count > 0 }
         guard !senders.isEmpty else { return nil }
-        let sends: [CodeSample] = random.element(of: senders)
-        return random.late(of: sends).lateness(delay)
+        let (process, count) = random.late(of: senders)
+        var preemption: Preemption = Preemption(program: process.program, delay: delay)
+        (preemption.process, preemption.sends) = (process.number, random.late(of: 1...count))
+        return preemption
     }
 }
 

@@ -10,6 +10,7 @@ struct Plan {
     func applies(to thread: TracedThread) -> Bool {
         let calls: Int = thread.callCount - (thread.hasPendingCall ? 1 : 0)
         return preemption.thread ?? thread.number == thread.number && calls >= preemption.calls
+            && (preemption.sends == 0 || preemption.sends == thread.lastSend)
     }
 }
 
@@ -21,6 +22,8 @@ extension Tracer {
     private static let randomPlanRarity: Int = 48
     /// A server with few requests gets one after this time, which is long enough for most delays to end.
     private static let randomPlanPeriod: Int = 5 * Time.millisecond
+    /// Shorter waits are mostly those of a runtime, such as Go's monitor and Python's lock.
+    private static let longestHeartbeat: Int = 11 * Time.millisecond
 
     /// Gives a process that has begun, or runs another program, its number and its plans.
     func didName(_ process: TracedProcess) {
@@ -31,8 +34,10 @@ extension Tracer {
         (process.patches, process.survey) = (
             Patches(awaited: counters.filter { $0.program == process.program }), Survey()
         )
-        process.threadCount = process.threads.count
-        for thread in process.threads { (thread.number, thread.callCount, thread.breakpoints) = (1, 0, []) }
+        (process.threadCount, process.sendCount) = (process.threads.count, 0)
+        for thread in process.threads {
+            (thread.number, thread.callCount, thread.lastSend, thread.breakpoints) = (1, 0, 0, [])
+        }
     }
 
     func add(_ preemption: Preemption) {
@@ -50,7 +55,7 @@ extension Tracer {
 
     private func delay(_ thread: TracedThread, by preemption: Preemption) {
         thread.lateUntil = now + preemption.delay
-        if thread.lateUntil > lateness.end { lateness = (thread.lateUntil, Time.millisecond) }
+        if thread.lateUntil > lateness.end { lateness = (thread.lateUntil, Self.longestHeartbeat) }
         events.append(.threads(.preempted(preemption, thread.report(at: now))))
         if preemption == settings.haltingPreemption { isHalted = true }
     }

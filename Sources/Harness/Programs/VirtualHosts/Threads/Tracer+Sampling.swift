@@ -81,13 +81,14 @@ extension Tracer {
     }
 
     /// Takes a call at which a delay is worth aiming: one that sends, or that waits with a timeout.
-    func sampleTarget(of thread: TracedThread) {
+    ///
+    /// - Parameter sends: Its last send before the call.
+    func sampleTarget(of thread: TracedThread, sends: Int) {
         var target: CodeSample = sample(0, of: thread, after: thread.callCount)
         target.timeout = thread.call.deadline.map { clock.time(of: $0) - now } ?? 0
-        target.isSend =
-            [.write, .writev, .sendto, .sendmsg, .sendmmsg].contains(thread.call.number)
-            && thread.file?.status.map { [.socket, .pipe].contains($0.kind) && streams.outputs[$0.id] == nil } == true
-        guard target.isSend || target.timeout >= Time.millisecond, sampler.targets > 0 else { return }
+        target.sends = thread.lastSend
+        let isSend: Bool = thread.lastSend > sends
+        guard isSend || target.timeout >= Time.millisecond, sampler.targets > 0 else { return }
         sampler.targets -= 1
         events.append(.threads(.sample(target)))
     }

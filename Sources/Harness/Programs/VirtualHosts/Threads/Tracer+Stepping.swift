@@ -36,7 +36,7 @@ extension Tracer {
             let code: [UInt8] = thread.read(thread[.rip], Instruction.longest)
             guard !code.isEmpty, thread.signal == 0, !thread.isReadingClock else { return .refused }
             // All threads share the word in which a stub keeps a register.
-            guard thread.process.patches.isInStub(thread[.rip]) || continues(code) else { return .done }
+            guard continues(code) || thread.process.patches.isInStub(thread[.rip]) else { return .done }
             // A trap of the sampler may have hidden the instruction.
             guard Self.mayStep([thread.process.traps[thread[.rip]] ?? code[0]] + code.dropFirst().prefix(3)) else {
                 return .refused

@@ -22,6 +22,7 @@ final class TracedProcess {
     var program: String = ""
     var number: Int = 0
     var threadCount: Int = 0
+    var sendCount: Int = 0
     var plans: [Plan] = []
     var patches: Patches = Patches()
     var survey: Survey = Survey()

@@ -83,6 +83,8 @@ final class TracedThread: Waiter {
     /// Its position among the threads that its program has started, from 1.
     var number: Int = 0
     var callCount: Int = 0
+    /// The ``Preemption/sends`` of its last send.
+    var lastSend: Int = 0
     var lastCallTime: Int = 0
     /// The time before which it does not run.
     var lateUntil: Int = 0

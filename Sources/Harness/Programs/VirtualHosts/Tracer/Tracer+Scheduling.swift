@@ -205,14 +205,14 @@ extension Tracer {
         let access = watchedAccess(of: thread)
         if let access, !begin(access, of: thread) { return false }
         if !servedThreads.isEmpty { servedThreads.removeAll { $0 === thread || !$0.isAlive } }
-        let idleCalls = thread.idleCalls
+        let (idleCalls, sends) = (thread.idleCalls, thread.lastSend)
         // The call may close a descriptor or change an argument.
         let call = conditions.reportsCalls ? thread.callText : nil
         let outcome = emulate(thread)
         if thread.idleCalls == idleCalls { thread.idleCalls = 0 }
         guard thread.isAlive else { return true }
         if let call { report(call, outcome, of: thread) }
-        if settings.takesSamples, !thread.call.isRetry { sampleTarget(of: thread) }
+        if settings.takesSamples, !thread.call.isRetry { sampleTarget(of: thread, sends: sends) }
         switch outcome {
         case .pass:
             // The call is sure not to block only until another thread runs.

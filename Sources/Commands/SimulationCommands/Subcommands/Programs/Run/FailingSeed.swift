@@ -99,7 +99,9 @@ struct FailingSeed {
     /// A timeout is the cause if the delay must outlast it, and it does not matter at which instruction that begins.
     private func findLateness(_ command: SimulatedCommand, _ stop: StopFlag) -> Lateness? {
         guard let (timeout, cause, thread) = result.longestTimeout,
-            let index = variation.preemptions.firstIndex(of: cause)
+            let index = variation.preemptions.firstIndex(of: cause),
+            // Shrinking has shown that a quarter of the delay is too short.
+            timeout.excess < cause.delay - cause.delay / 4
         else { return nil }
         var (early, late): (Variation, Variation) = (variation, variation)
         early.preemptions[index].delay = max(cause.delay - timeout.excess - timeout.length / 8, 0) / 1_000 * 1_000
@@ -121,6 +123,10 @@ struct FailingSeed {
         var delays: [(lines: [String], isOwn: Bool)] = []
         for (index, (preemption, thread)) in result.preemptions.enumerated().reversed() {
             let head: String = "mesh: at \(Units.rounded(thread.time)), \(thread.title) is \(preemption.summary)"
+            guard thread.calls > 0 || preemption.address != nil else {
+                delays.insert(([head + " at its start"], !thread.isAlone), at: 0)
+                continue
+            }
             let isTried: Bool = mayRun && index >= result.preemptions.count - Self.explainedLimit.tried
             let run: RunResult? = isTried ? command.run(seed: seed, variation, .init(explained: preemption)) : nil
             let stack: [String] = (run?.explanation ?? []).map { "    \($0)" }

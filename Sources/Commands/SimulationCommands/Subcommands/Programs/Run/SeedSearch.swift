@@ -85,6 +85,9 @@ struct SeedSearch {
         if let path = editedFile ?? inputs.edited(among: []) {
             Terminal.error("warning: \(path) was changed after seed \(failure.seed) had failed")
         }
+        if failure.result.isUnknown, failure.result.isStuck, !options.isInPlace {
+            failure.shrink(command, for: Self.shrinkTime, stop: stop)
+        }
         failure.result.printOutput()
         let lines: [String] = failure.explain(command, mayRun: !options.isInPlace && !stop.isRaised)
         try files.finish()
