@@ -4,8 +4,8 @@ import VirtualHosts
 /// Notices that a real file which runs have read was edited during a search, so that later ones would test another.
 struct InputWatch {
     private let start: Int = Self.now
-    /// The date of each file's last change; `nil` for one that only a run has had.
-    private var dates: [String: Int?] = [:]
+    /// A fingerprint of each file's identity and dates; `nil` for one that only a run has had.
+    private var stamps: [String: String?] = [:]
 
     /// Whether each name that runs have looked up did really exist, after the first of them.
     private var names: [String: Bool] = [:]
@@ -28,13 +28,13 @@ struct InputWatch {
     }
 
     mutating func edited(among inputs: [(path: String, isOld: Bool)]) -> String? {
-        for (path, isOld) in inputs where dates[path] == nil {
+        for (path, isOld) in inputs where stamps[path] == nil {
             let date: Int? = HostConnection.changeDate(ofFile: path)
             if date == nil, isOld { return path }
             // The clock of a file server may be ahead.
             if let date, date > start, date <= Self.now { return path }
-            dates[path] = .some(date)
+            stamps[path] = .some(HostConnection.stamp(ofFile: path))
         }
-        return dates.filter { HostConnection.changeDate(ofFile: $0.key) != $0.value }.keys.min()
+        return stamps.filter { HostConnection.stamp(ofFile: $0.key) != $0.value }.keys.min()
     }
 }
