@@ -33,7 +33,7 @@ extension Tracer {
         let used: Int = takeUserTime(of: thread.process)
         let last: Mark = backlog.lastLook ?? Mark(calls: -1, time: now)
         let passed: Int = max(now - last.time - backlog.skippedTime, backlog.countedTime)
-        let excess: Int = used - Backlog.tolerance * min(passed, Time.second)
+        let excess: Int = used - Backlog.tolerance * conditions.patience * min(passed, Time.second)
         backlog.sinceCall = last.calls == callCount ? max(backlog.sinceCall + excess, 0) : 0
         (backlog.total, backlog.countedTime, backlog.skippedTime) = (max(backlog.total + excess, 0), 0, 0)
         backlog.lastLook = Mark(calls: callCount, time: now)

@@ -44,11 +44,13 @@ struct TestResults: Sendable {
         }
     }
 
-    private mutating func read(_ bytes: [UInt8]) {
+    private mutating func read(_ file: [UInt8]) {
+        // A test's own output need not be UTF-8.
+        let bytes: [UInt8] = TextFile.normalized(file)
         if let report = try? JSON(parsing: bytes) { return read(report) }
         let text: String = String(decoding: bytes, as: UTF8.self)
         if text.contains("<testsuite") { readJUnit(text) }
-        for line in bytes.split(separator: 10) where line.first == UInt8(ascii: "{") {
+        for line in TextFile.Lines(bytes) where line.first == UInt8(ascii: "{") {
             if let event = try? JSON(parsing: Array(line)) { read(event) }
         }
     }
