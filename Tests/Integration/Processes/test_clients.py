@@ -264,14 +264,12 @@ class AuditTests(StoreTest):
         busy = ["while is_restart: is_restart += 1", "while is_restart: os.access('lock', os.F_OK)"]
         for loop, threads in [*itertools.product(endless, [0, 1]), *itertools.product(busy, [0])]:
             with self.subTest(loop=loop, threads=threads):
-                limit = "spin-limit 1s" if loop in busy else ""
-                self.store("set", cluster=limit, fault="at 3s crash n1 for 1s", expect=RECOVERS)
+                self.store("set", cluster="spin-limit 1s", fault="at 3s crash n1 for 1s", expect=RECOVERS)
                 start = "import _thread\n" + "_thread.start_new_thread(time.sleep, (1e6,))\n" * threads
                 source = (self.folder / "store.py").read_text()
                 self.write("store.py", source.replace('print("listening")', f'print("listening")\n{start}{loop}'))
-                text = self.replay(1)
-                self.assertIn("the audit could not read k0", text)
-                self.assertTrue(threads or ("spin-limit" if limit else "is in an endless loop") in text, text)
+                # Another thread could still end the loop.
+                self.assertIn("the audit could not read k0" if threads else "is in an endless loop", self.replay(1))
 
     def test_a_replay_can_stop_at_any_moment_of_the_audit(self):
         self.store("set", "refuses", fault="at 3s crash n1 for 1s", expect=RECOVERS)

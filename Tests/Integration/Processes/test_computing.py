@@ -49,6 +49,10 @@ class ComputingTests(ThreadTest):
                 self.assertEqual(result, expected)
                 self.assertGreater(int(milliseconds), 50)
 
+    def test_a_program_may_change_the_constants_of_its_own_code(self):
+        self.build(computations.PATCHED_LOOP)
+        self.assertEqual(self.mesh("run", "./test"), subprocess.check_output(["./test"], cwd=self.folder, text=True))
+
     def test_a_handler_finds_a_fault_at_its_original_instruction(self):
         self.build(computations.FAULT_IN_LOOP, "-O1")
         self.mesh("run", "--", "./test")

@@ -144,7 +144,7 @@ class FrontEndTests(ThreadTest):
                     (self.folder / edited).touch()
                     time.sleep(0.1)
                 self.assertIn(f"{edited} was changed after Mesh had started", process.communicate()[0])
-                self.assertNotEqual(process.returncode, 0)
+                self.assertEqual(process.returncode, 3)
 
     def test_mesh_refuses_where_it_cannot_isolate(self):
         self.write("script.sh", "touch new\n")

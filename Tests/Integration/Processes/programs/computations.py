@@ -129,3 +129,15 @@ static void *work(void *unused) {
 }
 int main(void) { start(work); usleep(200000); return flag; }
 """
+
+# It runs a loop of its own making, changes a constant in it, and runs it again.
+PATCHED_LOOP = """
+#include <string.h>
+#include <sys/mman.h>
+int main(void) {
+    // xor eax, eax; 1: add rax, 3; add rax, rdi; xor rax, rdi; dec rdi; jnz 1b; ret
+    char code[] = {0x31, 0xc0, 0x48, 0x83, 0xc0, 3, 0x48, 1, 0xf8, 0x48, 0x31, 0xf8, 0x48, 0xff, 0xcf, 0x75, -15, 0xc3};
+    char *page = memcpy(mmap(0, 4096, 7, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0), code, sizeof code);
+    for (int i = 0; i < 2; i++, page[5] += 2) printf("%ld\\n", ((long (*)(long))page)(400000000));
+}
+"""

@@ -24,7 +24,7 @@ struct ExternalProcess: Sendable {
     /// Runs a shell command; the program replaces the shell where possible.
     init(_ command: String, in folder: ExternalFolder) throws(ContractViolation) {
         guard !command.isEmpty else { throw ContractViolation(.cannotStart, "has no command") }
-        try PrivateFiles.checkUnedited(command)
+        PrivateFiles.checkUnedited(command)
         (self.command, self.folder) = (command, folder)
         let (directory, place) = (FileManager.default.currentDirectoryPath, try folder.prepare())
         let change = "cd '\(directory.replacingOccurrences(of: "'", with: "'\\''"))' || exit; "

@@ -21,13 +21,13 @@ package enum PrivateFiles {
 
     private static let start: Int = Int(Date().timeIntervalSince1970 * 1e9)
 
-    /// Refuses a program of which earlier runs have had another version, as far as its command names its files.
-    static func checkUnedited(_ command: String) throws(ContractViolation) {
+    /// Stops at a program of which earlier runs have had another version, as far as its command names its files.
+    static func checkUnedited(_ command: String) {
         let (start, now): (Int, Int) = (start, Int(Date().timeIntervalSince1970 * 1e9))
         for word in command.split(whereSeparator: " \t'\"".contains).map(String.init)
         where !isInPlace && HostConnection.stamp(ofFile: word) != nil {
             guard let date = HostConnection.changeDate(ofFile: word), date > start, date <= now else { continue }
-            throw ContractViolation(.cannotStart, "cannot start, because \(word) was changed after Mesh had started")
+            HostWarnings.stop(atEdited: word, by: exit)
         }
     }
 

@@ -35,7 +35,7 @@ struct VirtualProcess: Sendable {
     init(_ command: String, start: [UInt8], node: NodeID, seed: UInt64, in folder: ExternalFolder)
         throws(ContractViolation)
     {
-        try PrivateFiles.checkUnedited(command)
+        PrivateFiles.checkUnedited(command)
         let (directory, place) = (FileManager.default.currentDirectoryPath, try folder.prepare())
         let environment = ProcessInfo.processInfo.environment.merging(place.variables) { $1 }.filter { $0.key != "_" }
         let address = HostAddress.node(Int(node.rawValue))
@@ -95,7 +95,8 @@ struct VirtualProcess: Sendable {
                 events.append(end(.silent, "is in an endless loop, in \(thread.title)"))
             case .leak(let text): HostWarnings.warnOnce(text)
             case .packet, .sync, .fault, .transferFault, .needsInput, .crashed, .lastProcessExited, .call: break
-            case .diskCall, .stopped, .killed, .corrupted, .threads, .reads, .looksUp, .cannotChange: break
+            case .diskCall, .stopped, .killed, .corrupted, .threads, .reads, .looksUp, .cannotChange, .findsEdited:
+                break
             }
         }
         if partialLine.count > ExternalProcess.byteLimit {

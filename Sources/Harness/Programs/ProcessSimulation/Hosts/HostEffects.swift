@@ -81,6 +81,7 @@ struct HostEffects {
             let text: String = "\(thread.title) is in an endless loop \(place), or needs a longer spin-limit"
             guard context.node != NodeID(0) else { return abort(text, &observers) }
             fail(ProcessProperties.crashes, "on \(name), \(text)", label: "endless loop", &observers)
+        case .findsEdited(let path): HostWarnings.stop(atEdited: path, by: exit)
         case .reads(let path, _): if observers.hasTrace { observers.cluster.inputs.insert(path) }
         case .needsInput, .killed, .corrupted, .threads, .looksUp, .cannotChange: break
         }

@@ -1,5 +1,5 @@
 extension Tracer {
-    /// Ends a host that would find another version of a file than the hosts of earlier runs have.
+    /// Reports a file of which the hosts of earlier runs may have found another version.
     func checkUnedited(_ path: Path) {
         // What has changed since the host began may be its own.
         guard settings.hasDisk, let status = FileStatus(path: path), status.kind == .regular,
@@ -8,7 +8,7 @@ extension Tracer {
             let name = Descriptor(opening: path, OpenFlag.path)?.name, mounts.isInput(name)
         else { return }
         let shown: String = name.bytes.text.replacing(HostSettings.filesFolder, with: settings.folder)
-        fail("\(shown) was changed after Mesh had started; start it again")
+        events.append(.findsEdited(path: shown))
     }
 
     /// Reports, once, the name that a call takes; for a file that it reads, that shows when a link gets another target.

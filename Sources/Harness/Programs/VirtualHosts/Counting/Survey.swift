@@ -25,7 +25,7 @@ struct Survey {
     /// Returns a new counter, or a higher weight for one that the loop passes already; `nil` if neither helps.
     func counter(for thread: TracedThread, among known: [Counter]) -> Counter? {
         let process: TracedProcess = thread.process
-        let passes: [(address: Int, count: Int)] = process.patches.installed.map {
+        let passes: [(address: Int, count: Int)] = thread.intactPatches.installed.map {
             ($0.stub.address, visits[$0.stub.address]?.count ?? 0)
         }
         guard passes.reduce(0, { $0 + $1.count }) * Tracer.longestPass < stepCount else {
@@ -37,10 +37,13 @@ struct Survey {
         // The process's own map takes part in decisions, so real time must not refresh it.
         var map: CodeMap = CodeMap()
         map.refresh(of: thread)
+        let patches: Patches = thread.intactPatches
         let candidates: [(rank: [Int], stub: CounterStub)] = visits.keys.compactMap {
             candidate(at: $0, in: thread, map)
         }
-        let best: CounterStub? = candidates.sorted { $0.rank.lexicographicallyPrecedes($1.rank) }.map(\.stub).first {
+        let best: CounterStub? = candidates.filter { !patches.overlaps($0.stub.range) }.sorted {
+            $0.rank.lexicographicallyPrecedes($1.rank)
+        }.map(\.stub).first {
             thread.write(code: thread.read($0.address, 1), at: $0.address)
         }
         return best.map {
@@ -51,8 +54,8 @@ struct Survey {
     }
 
     /// Whether the process has passed one of its counters.
-    func isCounted(in process: TracedProcess) -> Bool {
-        process.patches.installed.contains { visits[$0.stub.address] != nil }
+    func isCounted(in thread: TracedThread) -> Bool {
+        thread.intactPatches.installed.contains { visits[$0.stub.address] != nil }
     }
 
     /// Leaves the loop at most half as slow as it really is.
@@ -76,7 +79,7 @@ struct Survey {
         guard let visit = visits[address], visit.stretches > 1 || stretchCount > 3 && visit.count > 1,
             let region = map[address], !process.patches.refused.contains(address), !process.patches.isInStub(address),
             let stub = CounterStub(thread.originalCode(at: address, count: CounterStub.longestCode), at: address),
-            !process.patches.overlaps(stub.range),
+
             stub.range.prefix(CounterStub.jumpLength).dropFirst().allSatisfy({ visits[$0]?.isTarget != true }),
             !region.file.isEmpty || !stub.instructions.contains(where: \.concernsRuntime)
         else { return nil }

@@ -15,6 +15,13 @@ struct Patches {
             || installed.contains { range.overlaps($0.stub.range) }
     }
 
+    /// Whether an instruction only serves the counting.
+    func isOverhead(_ address: Int) -> Bool {
+        installed.contains { stub, _ in
+            stub.address == address || stub.pages.contains(address) && !stub.copies.contains { $0.copy == address }
+        }
+    }
+
     func isInStub(_ address: Int) -> Bool { installed.contains { $0.stub.pages.contains(address) } }
 }
 
@@ -24,7 +31,7 @@ extension Tracer {
         counters = counters.filter { !$0.hasPlace(of: counter) } + [counter]
         backlog = Backlog()
         for process in processes where process.program == counter.program {
-            process.survey = Survey()
+            (process.survey, process.patches) = (Survey(), process.threads.first?.intactPatches ?? process.patches)
             process.patches.awaited.removeAll(where: counter.hasPlace)
             if let index = process.patches.installed.firstIndex(where: { $0.stub.address == counter.address }) {
                 process.patches.installed[index].weight = counter.weight
@@ -130,6 +137,13 @@ extension TracedThread {
     @discardableResult
     func write(code: [UInt8], at address: Int) -> Bool {
         Descriptor(opening: "/proc/\(id)/mem", OpenFlag.readWrite)?.write(code, at: address) == code.count
+    }
+
+    /// The counters of its process, without those that a JIT compiler has written over.
+    var intactPatches: Patches {
+        var patches: Patches = process.patches
+        patches.installed.removeAll { read($0.stub.address, CounterStub.jumpLength) != $0.stub.jump }
+        return patches
     }
 
     /// Reads code without the traps of the sampler.

@@ -55,11 +55,11 @@ extension Tracer {
         clock.passes = .max
         var steps: Int = 0
         let result: StepResult = step(thread) { _ in
-            steps += 1
-            return steps < Self.longestPass && .max - clock.passes < Self.measuredPasses
+            if !thread.process.patches.isOverhead(thread[.rip]) { steps += 1 }
+            return steps < Self.longestPass && .max - clock.passes <= Self.measuredPasses
         }
         let passes: Int = .max - clock.passes
-        let instructions: Int = max(steps / max(passes, 1), 1)
+        let instructions: Int = max(steps / max(min(passes, Self.measuredPasses), 1), 1)
         // The nearest power of two seldom changes with a detail, such as one more file in a listed folder.
         thread.meter.instructions = 1 << (Int.bitWidth - 1 - (instructions * 4 / 3).leadingZeroBitCount)
         let cost: Int = min((thread.meter.instructions + 4) * Self.measuredPasses, Self.longestPass)

@@ -20,11 +20,15 @@ struct Backlog {
 /// without calls cannot wait for that: it gets its counter at once, and ``RecordedHost`` takes the step again.
 extension Tracer {
     /// The backlogs at which a survey begins; most programs stay below both, and so never depend on real time.
-    private static let limits: (sinceCall: Int, total: Int) = (80 * Time.millisecond, Time.second)
+    ///
+    /// A scenario starts its servers in every seed, and those take up to a second.
+    private var limits: (sinceCall: Int, total: Int) {
+        (80 * Time.millisecond, settings.isInteractive ? 250 * Time.millisecond : Time.second)
+    }
     /// The stretches after which a survey has failed.
     private static let longestSurvey: Int = 32
-    /// Beyond the first, only loops without calls get counters.
-    private static let counterLimits: (usual: Int, all: Int) = (16, 64)
+    /// For one program; beyond the first, only loops without calls get counters.
+    private static let counterLimits: (usual: Int, all: Int) = (6, 32)
     /// Two periods of the tracer's timer; more has not been used by the thread that is running.
     private static let longestLook: Int = 40 * Time.millisecond
 
@@ -35,9 +39,12 @@ extension Tracer {
         let passed: Int = max(now - last.time - backlog.skippedTime, backlog.countedTime)
         let excess: Int = used - Backlog.tolerance * conditions.patience * min(passed, Time.second)
         backlog.sinceCall = last.calls == callCount ? max(backlog.sinceCall + excess, 0) : 0
-        (backlog.total, backlog.countedTime, backlog.skippedTime) = (max(backlog.total + excess, 0), 0, 0)
+        // No test waits for its compiler, unless that is in a loop.
+        let isExempt: Bool = Profile.tools.contains(thread.process.program[...]) && !isInLoop
+        backlog.total = max(backlog.total + excess - (isExempt ? used : 0), 0)
+        (backlog.countedTime, backlog.skippedTime) = (0, 0)
         backlog.lastLook = Mark(calls: callCount, time: now)
-        if !hasComputed, 2 * backlog.sinceCall >= Self.limits.sinceCall || 2 * backlog.total >= Self.limits.total {
+        if !hasComputed, 2 * backlog.sinceCall >= limits.sinceCall || 2 * backlog.total >= limits.total {
             hasComputed = true
             events.append(.threads(.computes))
         }
@@ -46,13 +53,18 @@ extension Tracer {
         return mayInterrupt && (settings.takesSamples || needsSurvey(thread)) && thread.isRunning
     }
 
-    private var isInLoop: Bool { backlog.sinceCall >= Self.limits.sinceCall * conditions.patience }
+    private var isInLoop: Bool { backlog.sinceCall >= limits.sinceCall * conditions.patience }
 
     private func needsSurvey(_ thread: TracedThread) -> Bool {
         guard thread.process.spentTime >= thread.process.nextSurvey else { return false }
         return isInLoop
-            || backlog.total >= Self.limits.total * conditions.patience && counters.count < Self.counterLimits.usual
+            || backlog.total >= limits.total * conditions.patience
+                && counterCount(of: thread) < Self.counterLimits.usual
                 && hasCompany(thread, within: backlog.total)
+    }
+
+    private func counterCount(of thread: TracedThread) -> Int {
+        counters.count { $0.program == thread.process.program }
     }
 
     private func takeUserTime(of process: TracedProcess) -> Int {
@@ -104,7 +116,9 @@ extension Tracer {
 
     private func conclude(surveyOf thread: TracedThread) -> StepResult {
         let process: TracedProcess = thread.process
-        if counters.count < Self.counterLimits.all, let counter = process.survey.counter(for: thread, among: counters) {
+        if counterCount(of: thread) < Self.counterLimits.all,
+            let counter = process.survey.counter(for: thread, among: counters)
+        {
             events.append(.threads(.needsCounter(counter, isUrgent: isInLoop)))
             guard isInLoop else {
                 (backlog, process.survey) = (Backlog(), Survey())
@@ -112,7 +126,7 @@ extension Tracer {
             }
             add(counter)
             armCounters(of: thread)
-        } else if process.survey.isCounted(in: process), process.survey.stretchCount > 3 {
+        } else if process.survey.isCounted(in: thread), process.survey.stretchCount > 3 {
             (backlog, process.survey) = (Backlog(), Survey())
         } else if process.survey.stretchCount >= Self.longestSurvey {
             process.nextSurvey = process.spentTime + Time.second

@@ -62,6 +62,8 @@ package enum HostEvent: Sendable {
     case looksUp(path: String)
     /// A program could not change a file, because no overlay can make that private.
     case cannotChange(path: String)
+    /// A program on a host with a disk has opened a file that was edited after the first host had started.
+    case findsEdited(path: String)
 }
 
 extension HostResponse: WireCodable {
@@ -136,6 +138,7 @@ extension HostEvent: WireCodable {
             writer.flag(isOld)
         case .looksUp(let path): writer.tag(18, text: path)
         case .cannotChange(let path): writer.tag(19, text: path)
+        case .findsEdited(let path): writer.tag(20, text: path)
         }
     }
 
@@ -160,6 +163,7 @@ extension HostEvent: WireCodable {
         case 17: self = try .reads(path: reader.text(), isOld: reader.flag())
         case 18: self = .looksUp(path: try reader.text())
         case 19: self = .cannotChange(path: try reader.text())
+        case 20: self = .findsEdited(path: try reader.text())
         case _: self = .failed(try reader.text())
         }
     }

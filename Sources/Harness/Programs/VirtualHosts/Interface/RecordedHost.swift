@@ -82,7 +82,15 @@ package final class RecordedHost {
         var start: ContinuousClock.Instant = .now
         step.response = connection.exchange(step.request)
         while let counter = step.response.counters(isUrgent: true).first {
-            guard isRepeatable, settings.canRepeat, isWithinBudget,
+            // A counter that this step has had from its start did not take effect, and would not again.
+            let wasTried: Bool = step.request.actions.contains {
+                if case .count(let tried) = $0 {
+                    tried.hasPlace(of: counter) && tried.weight == counter.weight && tried.code == counter.code
+                } else {
+                    false
+                }
+            }
+            guard !wasTried, isRepeatable, settings.canRepeat, isWithinBudget,
                 let restarted = Self.connect(repeating: steps, settings)
             else {
                 divergence = divergence ?? (past, request.time)

@@ -20,7 +20,7 @@ package struct Profile: Sendable {
     }
 
     /// The compilers, build tools and test runners that are programs of their own; a delay there tests nothing.
-    private static let tools: Set<Substring> = Set(
+    static let tools: Set<Substring> = Set(
         """
         ar as asm buildid cargo cc cc1 cc1plus cgo clang clang__ cmake collect2 compile ctest c__ gcc gmake go g__ \
         javac ld ld.gold ld.lld link make ninja rust-lld rustc rustdoc rustup swift swift-build swift-driver \

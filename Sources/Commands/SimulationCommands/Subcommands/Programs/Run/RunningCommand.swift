@@ -47,7 +47,7 @@ struct RunningCommand {
             case .looksUp(let path): result.lookups.append(path)
             case .cannotChange(let path): result.unchangeable = path
             case .packet, .sync, .fault, .transferFault, .crashed, .lastProcessExited: break
-            case .diskCall, .stopped, .killed, .corrupted: break
+            case .diskCall, .stopped, .killed, .corrupted, .findsEdited: break
             }
         }
         guard request.actions.isEmpty else { return false }

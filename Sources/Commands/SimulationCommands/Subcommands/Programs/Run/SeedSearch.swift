@@ -171,7 +171,7 @@ struct SeedSearch {
         }
         if !tally.hasTests {
             tests.last?.entry.example?.result.printOutput()
-            Terminal.error("mesh: for the result of each test, let the test runner write JUnit XML or JSON")
+            Terminal.error("mesh: no run has left a report in JUnit XML or JSON, so the command counts as one test")
         }
         try files.finish()
         let undecided: String? = unknown.first.map { "\(unknown.count) of \(runs.count) seeds are unknown; \($0)" }
