@@ -80,7 +80,8 @@ class RunTests(MeshTest):
         for number in (signal.SIGINT, signal.SIGKILL):
             word = f"marker-{os.getpid()}-{number}"
             script = f"setsid sh -c 'sleep 1000; :' {word} & sleep 1; echo started; while :; do :; done"
-            with subprocess.Popen([MESH, "run", "sh", "--", "-c", script], stdout=subprocess.PIPE) as mesh:
+            command = [MESH, "run", "--spin-limit", "2s", "sh", "--", "-c", script]
+            with subprocess.Popen(command, stdout=subprocess.PIPE) as mesh:
                 mesh.stdout.readline()
                 self.assertTrue(processes_with(word))
                 mesh.send_signal(number)
