@@ -19,6 +19,10 @@ def sample(count, first=0):
     return range(first, first + (count if IS_LONG else math.ceil(count / 3)))
 
 
+def without_files(text):
+    return re.sub(r"(?m)^mesh: discarded the changes .*\n", "", text)
+
+
 class MeshTest(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -26,8 +30,11 @@ class MeshTest(unittest.TestCase):
     def write(self, name, text):
         (self.folder / name).write_text(textwrap.dedent(text).lstrip("\n"))
 
-    def mesh(self, *arguments, status=0, stdin=""):
-        """Returns the output and the error output together; a status of None accepts any."""
+    def mesh(self, *arguments, status=0, stdin="", with_files=False):
+        """Returns the output and the error output together; a status of None accepts any.
+
+        The line in which `mesh run` names what it has discarded is left out, unless `with_files`.
+        """
         result = subprocess.run(
             [MESH, *map(str, arguments)],
             cwd=self.folder,
@@ -39,7 +46,7 @@ class MeshTest(unittest.TestCase):
         )
         if status is not None:
             self.assertEqual(result.returncode, status, result.stdout[-4000:])
-        return result.stdout
+        return result.stdout if with_files else without_files(result.stdout)
 
     def scenario(self, body, program="", nodes=1, duration="5s"):
         """Writes test.mesh, whose nodes run a Python program; the body continues the section cluster."""

@@ -12,7 +12,7 @@ import time
 from unittest import mock
 
 from programs import probes
-from support import HERE, IS_LONG, MESH, MeshTest, sample
+from support import HERE, IS_LONG, MESH, MeshTest, sample, without_files
 
 KINDS = ["file", "pipe", "tcp", "unix"]
 SCENARIO = 'scenario "Test"\nformat 2\nduration 5s\ncluster\n  nodes {nodes}\n  {lines}\n'
@@ -29,7 +29,7 @@ class GeneratedHostTests(MeshTest):
 
     def assert_is_as_in_linux(self, *words):
         with self.subTest(words):
-            text = re.sub("\n?mesh: discarded .*\n", "", self.mesh("run", "--", "./test", *words))
+            text = self.mesh("run", "--", "./test", *words)
             if "warning:" not in text:
                 self.assertEqual(text.rstrip(), self.natively(*words).stdout.rstrip())
 
@@ -107,7 +107,7 @@ class GeneratedMachineTests(MeshTest):
         command = ["timeout", "60", MESH, "run", "--spin-limit", "1s", "--", *map(str, words)]
         result = subprocess.run(command, cwd=self.folder, capture_output=True, text=True, check=False)
         self.assertNotEqual(result.returncode, 124, words)
-        return result.stderr + result.stdout
+        return without_files(result.stderr) + result.stdout
 
     def assert_are_as_in_linux(self, name, count):
         for seed in range(count):

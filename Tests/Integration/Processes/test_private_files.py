@@ -161,7 +161,7 @@ class RunFileTests(ThreadTest):
     def test_each_seed_starts_from_the_same_files_and_chosen_ones_are_collected(self):
         self.write("log", "first\n")
         script = "mkdir new && od -An -N4 -tx4 /dev/urandom > new/result && echo more >> log"
-        text = self.mesh("run", "--seed", "1..4", "--collect", "new", "--", "sh", "-c", script)
+        text = self.mesh("run", "--seed", "1..4", "--collect", "new", "--", "sh", "-c", script, with_files=True)
         self.assertIn("discarded the changes to log;", text)
         self.assertEqual(sorted(path.name for path in self.folder.iterdir()), ["log", "mesh-output"])
         self.assertEqual(len({path.read_text() for path in self.folder.glob("mesh-output/seed-?/new/result")}), 4)
@@ -204,7 +204,8 @@ class RunFileTests(ThreadTest):
 
     def test_no_seed_is_blamed_for_a_new_file_or_link(self):
         for script, change in (("test ! -e lock", "touch lock"), ("grep first link", "ln -sf second link")):
-            subprocess.run("echo first > first; echo > second; ln -sf first link", shell=True, cwd=self.folder, check=True)
+            setup = "echo first > first; echo > second; ln -sf first link"
+            subprocess.run(setup, shell=True, cwd=self.folder, check=True)
             command = [MESH, "run", "--seed", "1..1000000", "--", "sh", "-c", script]
             with subprocess.Popen(command, cwd=self.folder, text=True, stderr=subprocess.PIPE) as process:
                 time.sleep(3)

@@ -44,7 +44,7 @@ class RunTests(MeshTest):
         found = self.mesh("run", "--seed", "1..100", *fixed, "--", "sh", "race.sh", status=1)
         for _ in range(3):
             self.mesh("run", "--seed", re.search(r"seed (\d+) fails", found)[1], "--", "sh", "race.sh", status=1)
-        outputs = {self.mesh("run", "--seed", seed, "--", "sh", "race.sh", status=None) for seed in range(1, 20)}
+        outputs = {self.mesh("run", "--seed", seed, "--", "sh", "-c", "sh race.sh; true") for seed in range(1, 20)}
         self.assertEqual(outputs, {"", "2\n"})
         self.assertEqual(self.mesh("run", "--seed", "1..5", "--", "grep", "x", stdin="x\n"), "all 5 seeds passed\n")
 

@@ -25,6 +25,11 @@ struct Patches {
     func isInStub(_ address: Int) -> Bool { installed.contains { $0.stub.pages.contains(address) } }
 }
 
+/// The memory of one process, or of several after `vfork` or in a sanitizer's leak check.
+final class PatchedMemory {
+    var patches: Patches = Patches()
+}
+
 /// Putting counters into the code of programs, and hiding them from their signal handlers.
 extension Tracer {
     func add(_ counter: Counter) {
@@ -46,8 +51,6 @@ extension Tracer {
     /// Called before a thread runs; the last counter whose code is still missing gets a breakpoint.
     func armCounters(of thread: TracedThread) {
         let process: TracedProcess = thread.process
-        // Such a process has the memory of its parent.
-        guard process.vforkParent == nil else { return }
         for counter in process.patches.awaited
         where thread.originalCode(at: counter.address, count: counter.code.count) == counter.code {
             process.patches.awaited.removeAll(where: counter.hasPlace)

@@ -97,7 +97,7 @@ enum FutexFlag {
 }
 
 enum CloneFlag {
-    static let thread: Int = 0x1_0000, untraced: Int = 0x80_0000
+    static let memory: Int = 0x100, thread: Int = 0x1_0000, untraced: Int = 0x80_0000
 }
 
 enum WaitFlag {

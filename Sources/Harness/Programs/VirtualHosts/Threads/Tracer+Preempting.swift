@@ -31,6 +31,7 @@ extension Tracer {
         programCounts[process.program, default: 0] += 1
         (process.number, process.code) = (programCounts[process.program] ?? 1, CodeMap())
         process.plans = preemptions.filter { $0.concerns(process) }.map(Plan.init)
+        process.patched = PatchedMemory()
         (process.patches, process.survey) = (
             Patches(awaited: counters.filter { $0.program == process.program }), Survey()
         )

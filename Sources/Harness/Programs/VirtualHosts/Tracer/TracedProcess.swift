@@ -24,7 +24,12 @@ final class TracedProcess {
     var threadCount: Int = 0
     var sendCount: Int = 0
     var plans: [Plan] = []
-    var patches: Patches = Patches()
+    /// Processes with the same memory share it.
+    var patched: PatchedMemory = PatchedMemory()
+    var patches: Patches {
+        _read { yield patched.patches }
+        _modify { yield &patched.patches }
+    }
     var survey: Survey = Survey()
     /// Its real time in user mode at the last look, the part of that which looks have seen, and the time of its ticks.
     var userTime: Int = 0

@@ -74,6 +74,7 @@ extension Tracer {
         (process.functions, process.traps) = (parent.process.functions, parent.process.traps)
         add(thread: id, to: process)
         process.patches = parent.process.patches
+        if isVfork || flags.has(CloneFlag.memory) { process.patched = parent.process.patched }
         guard isVfork else { return }
         process.vforkParent = parent
         (parent.call, parent.wait) = (PendingCall(number: .vfork), .vfork)
