@@ -11,7 +11,7 @@ struct Instruction {
     private(set) var jump: (condition: UInt8?, distance: Int)?
     /// Whether it sets the arithmetic flags without reading them.
     private(set) var overwritesFlags: Bool = false
-    /// Whether the runtime of a JIT compiler may rewrite it, as a constant or a spare `nop`, or decode it after a fault.
+    /// Whether the runtime of a JIT compiler may rewrite it, as a constant or a `nop`, or decode it after a fault.
     private(set) var concernsRuntime: Bool = false
 
     private var rest: ArraySlice<UInt8>
