@@ -53,6 +53,10 @@ class ComputingTests(ThreadTest):
         self.build(computations.PATCHED_LOOP)
         self.assertEqual(self.mesh("run", "./test"), subprocess.check_output(["./test"], cwd=self.folder, text=True))
 
+    def test_processes_with_one_memory_share_their_counters(self):
+        self.build(computations.SHARED_MEMORY, "-O1")
+        self.mesh("run", "./test")
+
     def test_a_handler_finds_a_fault_at_its_original_instruction(self):
         self.build(computations.FAULT_IN_LOOP, "-O1")
         self.mesh("run", "--", "./test")

@@ -141,3 +141,12 @@ int main(void) {
     for (int i = 0; i < 2; i++, page[5] += 2) printf("%ld\\n", ((long (*)(long))page)(400000000));
 }
 """
+
+# A process with the same memory, as a sanitizer's leak check starts one, runs a loop before its parent does.
+SHARED_MEMORY = """
+#include <sys/wait.h>
+static char stack[1 << 16];
+static __attribute__((noinline)) int work(void *unused) { for (int i = 0; i < 400000000; i++) count += i; return 0; }
+int clone(int (*)(void *), void *, int, void *);
+int main(void) { waitpid(clone(work, stack + sizeof stack, 0x100 | 17, 0), 0, 0); return work(0); }
+"""
