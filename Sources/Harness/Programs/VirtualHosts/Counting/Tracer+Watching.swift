@@ -37,7 +37,7 @@ extension Tracer {
         let used: Int = takeUserTime(of: thread.process)
         let last: Mark = backlog.lastLook ?? Mark(calls: -1, time: now)
         let passed: Int = max(now - last.time - backlog.skippedTime, backlog.countedTime)
-        let excess: Int = used - Backlog.tolerance * conditions.patience * min(passed, Time.second)
+        let excess: Int = used - Backlog.tolerance * conditions.limitFactor * min(passed, Time.second)
         backlog.sinceCall = last.calls == callCount ? max(backlog.sinceCall + excess, 0) : 0
         // No test waits for its compiler, unless that is in a loop.
         let isExempt: Bool = Profile.tools.contains(thread.process.program[...]) && !isInLoop
@@ -53,12 +53,12 @@ extension Tracer {
         return mayInterrupt && (settings.takesSamples || needsSurvey(thread)) && thread.isRunning
     }
 
-    private var isInLoop: Bool { backlog.sinceCall >= limits.sinceCall * conditions.patience }
+    private var isInLoop: Bool { backlog.sinceCall >= limits.sinceCall * conditions.limitFactor }
 
     private func needsSurvey(_ thread: TracedThread) -> Bool {
         guard thread.process.spentTime >= thread.process.nextSurvey else { return false }
         return isInLoop
-            || backlog.total >= limits.total * conditions.patience
+            || backlog.total >= limits.total * conditions.limitFactor
                 && counterCount(of: thread) < Self.counterLimits.usual
                 && hasCompany(thread, within: backlog.total)
     }

@@ -21,7 +21,7 @@ package struct HostConditions: Equatable, Sendable {
     /// How many times as long as usual each call takes.
     package var slowdown: Int = 1
     /// How many times as long as usual programs may compute before the host asks for a ``Counter``.
-    var patience: Int = 1
+    var limitFactor: Int = 1
     package var reportsCalls: Bool = false
     /// Whether the host reports the files of the machine that programs use, as ``HostEvent/reads(path:isOld:)``.
     package var reportsInputs: Bool = false
@@ -120,7 +120,7 @@ package enum HostAction: Equatable, Sendable {
 
 extension HostRequest: WireCodable {
     package func encode(into writer: inout WireWriter) {
-        for number in [time, conditions.epoch, conditions.slowdown, conditions.patience] { writer.integer(number) }
+        for number in [time, conditions.epoch, conditions.slowdown, conditions.limitFactor] { writer.integer(number) }
         writer.flag(conditions.reportsCalls)
         writer.flag(conditions.reportsInputs)
         writer.flag(conditions.reportsDiskCalls)
@@ -137,7 +137,7 @@ extension HostRequest: WireCodable {
         self.init(time: try reader.integer(), actions: [])
         conditions.epoch = try reader.integer()
         conditions.slowdown = try reader.integer()
-        conditions.patience = try reader.integer()
+        conditions.limitFactor = try reader.integer()
         conditions.reportsCalls = try reader.flag()
         conditions.reportsInputs = try reader.flag()
         conditions.reportsDiskCalls = try reader.flag()

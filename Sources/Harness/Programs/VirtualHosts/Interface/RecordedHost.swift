@@ -11,8 +11,8 @@ package final class RecordedHost {
         var response: HostResponse = HostResponse()
     }
 
-    /// The ``HostConditions/patience`` after a computation that was nearly long enough, and where nothing should count.
-    private static let patience: (settled: Int, endless: Int) = (3, 750)
+    /// The ``HostConditions/limitFactor`` after a nearly long enough computation, and where none should count.
+    private static let limitFactor: (settled: Int, endless: Int) = (3, 750)
 
     package private(set) var connection: HostConnection
     /// Whether a computation was so long that a slower machine might have counted it.
@@ -53,14 +53,14 @@ package final class RecordedHost {
         (self.settings, self.connection, self.steps) = (settings, connection, steps)
         (usesCache, planned) = (true, [])
         cache = steps.first.map { CounterCache(settings, first: $0.request) }
-        isSettled = steps.last?.request.conditions.patience == Self.patience.settled
+        isSettled = steps.last?.request.conditions.limitFactor == Self.limitFactor.settled
         for step in steps { note(step) }
     }
 
     private static func connect(repeating steps: [Step], _ settings: HostSettings) -> HostConnection? {
         let connection: HostConnection = HostConnection(settings)
         for var step in steps {
-            step.request.conditions.patience = patience.endless
+            step.request.conditions.limitFactor = limitFactor.endless
             guard connection.exchange(step.request).digest == step.response.digest else { return nil }
         }
         return connection
@@ -77,8 +77,8 @@ package final class RecordedHost {
         step.request.actions += planned.filter { $0.start <= request.time }.map { .count($0) }
         planned.removeAll { $0.start <= request.time }
         for counter in wanted { step.request.actions += settle(counter, past, request.time).map { .count($0) } }
-        if isSettled { step.request.conditions.patience = Self.patience.settled }
-        if ignoresComputing { step.request.conditions.patience = Self.patience.endless }
+        if isSettled { step.request.conditions.limitFactor = Self.limitFactor.settled }
+        if ignoresComputing { step.request.conditions.limitFactor = Self.limitFactor.endless }
         var start: ContinuousClock.Instant = .now
         step.response = connection.exchange(step.request)
         while let counter = step.response.counters(isUrgent: true).first {
