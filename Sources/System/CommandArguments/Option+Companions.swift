@@ -2,11 +2,13 @@
 extension Option {
     /// Those of `mesh attach` and `mesh-attach`.
     package static let attach: [Option] = [
-        Option(name: "--writer", value: nil, summary: "share the whole file, and be its one writer at first"),
-        Option(name: "--follow", value: nil, summary: "keep a read-only copy of the writer's file"),
+        Option(name: "--name", value: "NAME", summary: "the database's name on all nodes; the file remembers it"),
+        Option(name: "--writer", value: nil, summary: "start a new database here, even if the file has no table yet"),
+        Option(name: "--follow", value: nil, summary: "never start a new database, but wait for the existing one"),
         Option(name: "--take-over", value: nil, summary: "make this follower the writer, without a loss"),
         Option(name: "--force", value: nil, summary: "with --take-over: also if the writer does not answer"),
-        Option(name: "--detach", value: nil, summary: "turn a writer's or follower's file into an ordinary one"),
+        Option(name: "--detach", value: nil, summary: "turn an attached file into an ordinary one"),
+        Option(name: "--one-writer", value: nil, summary: "convert a file with several writers, and attach it"),
         Option(name: "--tables", value: "NAME,...", summary: "the tables to share among several writers"),
         Option(
             name: "--counters", value: "TABLE.COLUMN,...", summary: "columns whose concurrent changes add up"),
@@ -21,19 +23,14 @@ extension Option {
             name: "--unlisted", value: "TABLE.COLUMN,...",
             summary: "columns, or unshared tables, whose losing values are not worth listing"),
         Option(
-            name: "--name", value: "NAME",
-            summary: "the database's name on all nodes (default: the last one, or with --tables the file name)"
-        ),
-        Option(
             name: "--verify-interval", value: "SECONDS",
             summary: "the time between automatic comparisons, or 0 for none (default: 600)"),
-        Option(name: "--dry-run", value: nil, summary: "only check the schema for what concurrent writes can break"),
-        Option(name: "--strict", value: nil, summary: "refuse tables that have a risk, instead of warning"),
+        Option(name: "--dry-run", value: nil, summary: "only check whether several writers can share the tables"),
         Option(name: "--status", value: nil, summary: "show the peers, their lag, and what needs attention"),
         Option(name: "--json", value: nil, summary: "with --status: print JSON"),
         Option(name: "--metrics", value: nil, summary: "print the status in the text format of Prometheus"),
         Option(
-            name: "--verify", value: nil, summary: "compare the tables with those of all peers, and repair them"),
+            name: "--verify", value: nil, summary: "let the running attachment compare with all peers, and repair"),
         Option(
             name: "--conflicts", value: nil,
             summary: "list values that lost a conflict, parked rows, orphans and waiting changes"),
@@ -42,8 +39,9 @@ extension Option {
             name: "--dismiss", value: "N",
             summary: "discard the losing value of conflict N, or with \"all\" of every one"),
         Option(
-            name: "--merge-duplicates", value: "NAME,...",
-            summary: "merge the parked rows of tables, with their children, into those with the same unique value"),
+            name: "--resume", value: "local|shared",
+            summary: "end a pause: send the local rows, or take back the shared ones"),
+        Option(name: "--release", value: nil, summary: "apply the changes that wait for the same schema, as they are"),
         Option(
             name: "--revert-to", value: "BACKUP",
             summary: "give the shared tables the rows of a backup, on all machines"),

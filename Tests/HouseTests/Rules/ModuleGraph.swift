@@ -10,7 +10,7 @@ enum ModuleGraph {
 
     /// The folders under `Sources` that hold targets without being one.
     static let groups: [String] = [
-        "Harness", "Protocols", "Node", "Commands", "System", "Overlay", "DHT", "Vault", "BFT", "Rooms", "Signalling",
+        "Harness", "Protocols", "Node", "SQLite", "Commands", "System", "Overlay", "DHT", "Vault", "BFT", "Rooms", "Signalling",
         "Campaigns", "Programs", "Swift", "Services", "Channels",
     ]
 

@@ -2,7 +2,7 @@ extension ModuleGraph {
     /// The groups under `Sources`, each of which may import only itself and those before it.
     static let layers: [String] = [
         "MeshCore", "System", "Simulator", "ScenarioLanguage", "HistoryCheckers", "Scenarios", "Harness/Campaigns",
-        "Harness/Programs", "Harness/Swift", "Protocols", "Node", "Commands",
+        "Harness/Programs", "Harness/Swift", "Protocols", "Node", "SQLite", "Commands",
     ]
 
     /// The index in ``layers`` of the group that contains a file.
