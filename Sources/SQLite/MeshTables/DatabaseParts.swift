@@ -37,11 +37,6 @@ final class DatabaseParts {
     fileprivate lazy var runner: TransactionRunner = add(TransactionRunner(self))
     fileprivate lazy var longMerge: LongMerge = add(LongMerge(self))
     fileprivate lazy var transactions: Transactions = add(Transactions(self))
-    fileprivate lazy var receiver: Receiver = add(Receiver(self))
-    fileprivate lazy var compactor: Compactor = add(Compactor(self))
-    fileprivate lazy var sharing: TableSharing = add(TableSharing(self))
-    fileprivate lazy var resolver: ConflictResolver = add(ConflictResolver(self))
-    fileprivate lazy var reverter: BackupReverter = add(BackupReverter(self))
 
     init(_ connection: Connection) throws(TablesError) {
         self.file = try DatabaseFile(connection)
@@ -111,13 +106,3 @@ protocol UsesLongMerge: PartsUser {}
 extension UsesLongMerge { var longMerge: LongMerge { parts.longMerge } }
 protocol UsesTransactions: PartsUser {}
 extension UsesTransactions { var transactions: Transactions { parts.transactions } }
-protocol UsesReceiver: PartsUser {}
-extension UsesReceiver { var receiver: Receiver { parts.receiver } }
-protocol UsesCompactor: PartsUser {}
-extension UsesCompactor { var compactor: Compactor { parts.compactor } }
-protocol UsesSharing: PartsUser {}
-extension UsesSharing { var sharing: TableSharing { parts.sharing } }
-protocol UsesResolver: PartsUser {}
-extension UsesResolver { var resolver: ConflictResolver { parts.resolver } }
-protocol UsesReverter: PartsUser {}
-extension UsesReverter { var reverter: BackupReverter { parts.reverter } }

@@ -41,10 +41,7 @@ extension SharedDatabase {
     ///
     /// - Complexity: O(shared rows) in time and memory.
     public func snapshot() throws(TablesError) -> Bytes {
-        try transactions.withCurrentState { () throws(TablesError) in
-            try snapshots.snapshot(
-                of: catalog.tablesFromParents.filter { $0.description.presence != .retired })
-        }
+        try transactions.withCurrentState(snapshots.snapshot)
     }
 
     /// Takes a new author ID if a peer has batches of the current one that this file lacks.

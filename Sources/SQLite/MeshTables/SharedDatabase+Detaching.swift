@@ -36,7 +36,7 @@ extension SharedDatabase {
             try connection.run("DROP TABLE \(table)")
         }
         try connection.run("COMMIT")
-        for suffix in ["-mesh", Journal.suffix, Journal.suffix + "-journal", Journal.formerSuffix] {
+        for suffix in ["-mesh", Journal.suffix, Journal.suffix + "-journal"] {
             _ = unsafe unlink(file.sidecar.database + suffix)
         }
         return count

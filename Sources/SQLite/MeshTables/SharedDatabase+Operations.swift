@@ -13,9 +13,6 @@ extension SharedDatabase {
     /// Writes deferred bookkeeping to the file, which takes the write lock.
     package func flushBookkeeping() throws(TablesError) { try transactions.flushBookkeeping() }
 
-    /// Replaces the journal of an earlier release, which only the process that defers the bookkeeping may do.
-    package func renameFormerJournal() throws(TablesError) { try transactions.renameFormerJournal() }
-
     /// Applies batches from other databases, each atomically.
     ///
     /// Batches may arrive in any order and more than once. A batch is buffered until its dependencies have been
@@ -23,19 +20,19 @@ extension SharedDatabase {
     /// lists what is missing. Applying may create a local batch, for example for the action of a foreign key.
     ///
     /// - Throws: ``TablesError/paused(_:)`` while there is a ``pauseReason``; apply the batches again later.
-    public func apply(_ batches: [Batch]) throws(TablesError) { try receiver.apply(batches) }
+    public func apply(_ batches: [Batch]) throws(TablesError) { try Receiver(for: self).apply(batches) }
 
     /// Merges another database's snapshot, and keeps the changes that the snapshot lacks.
     ///
     /// - Throws: ``TablesError/heldBack(_:)`` until both have the same schema.
-    public func resync(with snapshot: Bytes) throws(TablesError) { try receiver.resync(with: snapshot) }
+    public func resync(with snapshot: Bytes) throws(TablesError) { try Receiver(for: self).resync(with: snapshot) }
 
     /// Deletes the logged batches that all of the given databases have applied, and what is left of deleted rows.
     ///
     /// A database that later turns out to lack one of them must start from a snapshot or from a copy of this file; see
     /// ``resync(with:)`` and ``copy(to:)``.
     public func compact(heldBy others: [SyncProgress]) throws(TablesError) {
-        try compactor.compact(heldBy: others)
+        try Compactor(for: self).compact(heldBy: others)
     }
 
     /// Starts sharing tables, including their existing rows, which lose against any write that another database made.
@@ -43,31 +40,31 @@ extension SharedDatabase {
     /// To change the rules of a table that is already shared, first stop sharing it.
     ///
     /// - Throws: ``TablesError/refused(_:)`` for a schema that cannot be merged safely.
-    public func share(_ tables: [SharedTable]) throws(TablesError) { try sharing.share(tables) }
+    public func share(_ tables: [SharedTable]) throws(TablesError) { try TableSharing(for: self).share(tables) }
 
     /// Replaces the winning value with the losing one, or inserts a deleted row again.
     ///
     /// A conflict without a value is only dismissed.
-    public func restore(_ conflict: Conflict) throws { try resolver.restore(conflict) }
+    public func restore(_ conflict: Conflict) throws { try ConflictResolver(for: self).restore(conflict) }
 
     /// Discards a losing value, on this replica only.
-    public func dismiss(_ conflict: Conflict) throws(TablesError) { try resolver.dismiss(conflict) }
+    public func dismiss(_ conflict: Conflict) throws(TablesError) { try ConflictResolver(for: self).dismiss(conflict) }
 
-    /// Gives the shared tables the rows that they have in a backup, in one transaction unless rows are parked.
+    /// Gives the shared tables the rows that they have in a backup, in one transaction.
     ///
     /// - Parameter name: The group of the backup, if that is not the file's; the file's if it was never attached.
     package func revert(to path: String, of name: String? = nil) throws -> Reversion {
-        try reverter.revert(to: path, of: name)
+        try BackupReverter(for: self).revert(to: path, of: name)
     }
 
     /// Hashes of the names that tables and columns had, and that no shared one has or had.
-    package var unusedNames: Set<UInt64> { compactor.unusedNames }
+    package var unusedNames: Set<UInt64> { Compactor(for: self).unusedNames }
 
     /// Frees the values of dropped and unshared tables and of dropped columns, a week after all peers have followed.
     ///
     /// - Parameter peers: The ``unusedNames`` of each peer.
     package func freeValues(unusedBy peers: [Set<UInt64>]) throws(TablesError) {
-        try compactor.freeValues(unusedBy: peers)
+        try Compactor(for: self).freeValues(unusedBy: peers)
     }
 
     /// Whether bookkeeping waits for ``flushBookkeeping()``, as of the last transaction.

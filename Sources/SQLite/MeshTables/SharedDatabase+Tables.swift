@@ -60,7 +60,7 @@ extension SharedDatabase {
     /// The database goes on storing what others write to the table. If it is shared again, it catches up, and
     /// ``pauseReason`` asks about the updates and deletions in the meantime. For a table that only others share, this ends the report that changes
     /// wait for it.
-    public func unshare(_ table: String) throws(TablesError) { try sharing.unshare(table) }
+    public func unshare(_ table: String) throws(TablesError) { try TableSharing(for: self).unshare(table) }
 
     /// Why no change is sent or applied, and what the operator can do; `nil` unless syncing is paused.
     ///
@@ -69,7 +69,7 @@ extension SharedDatabase {
     public var pauseReason: String? { get throws(TablesError) { try transactions.withCurrentState { catalog.pause } } }
 
     /// Answers the question of a ``pauseReason``, and confirms the new names of tables.
-    public func resume(keeping rows: KeptRows) throws(TablesError) { try sharing.resume(keeping: rows) }
+    public func resume(keeping rows: KeptRows) throws(TablesError) { try TableSharing(for: self).resume(keeping: rows) }
 
     /// Applies the batches that wait for the same schema, as for an author that will never migrate.
     public func releaseHeldChanges() throws(TablesError) {

@@ -58,12 +58,9 @@ public final class SharedDatabase {
     }
 
     /// Opens a database for which the caller has already looked for the copy of a ``LostSidecar``.
-    package convenience init(recovered path: String) throws(TablesError) {
-        try self.init(try Connection(path))
-    }
-
-    /// Opens a database whose author IDs come from the given source.
-    package convenience init(_ path: String, clock: @escaping () -> Instant, randomNumber: @escaping () -> UInt64)
+    ///
+    /// - Parameter randomNumber: The source of its author IDs.
+    package convenience init(recovered path: String, clock: (() -> Instant)? = nil, randomNumber: (() -> UInt64)? = nil)
         throws(TablesError)
     {
         try self.init(try Connection(path), clock: clock, randomNumber: randomNumber)
@@ -142,6 +139,5 @@ public final class SharedDatabase {
 }
 
 extension SharedDatabase: PartsUser, UsesClock, UsesBatchLog, UsesCatalog, UsesStore, UsesConflictLog, UsesEditor,
-    UsesParking, UsesCapture, UsesAgreement, UsesSnapshots, UsesRunner, UsesTransactions, UsesReceiver, UsesCompactor,
-    UsesSharing, UsesResolver, UsesReverter
+    UsesParking, UsesCapture, UsesAgreement, UsesSnapshots, UsesRunner, UsesTransactions
 {}

@@ -132,7 +132,6 @@ enum Attach {
         let former = try database.group
         let group = try options.group(remembered: former)
         try share(tables, options, in: database)
-        try database.renameFormerJournal()
         // Taking the write lock now spares the application's first commit.
         try database.flushBookkeeping()
         if try database.sharedTables.isEmpty, try database.pauseReason == nil {

@@ -56,9 +56,7 @@ public struct Batch: Hashable, Sendable {
     }
 
     /// Whether applying the batch again changes nothing, which does not hold for ``Body/operations(_:)``.
-    var isIdempotent: Bool { !hasOperations }
-
-    private var hasOperations: Bool { bytes[0] == LegacyBatch.format }
+    var isIdempotent: Bool { bytes[0] != LegacyBatch.format }
 
     var version: WriteVersion { WriteVersion(stamp: stamp, author: author) }
 
@@ -72,7 +70,7 @@ public struct Batch: Hashable, Sendable {
 
     /// Returns the tables and rows, or `nil` if the batch has ``Body/operations(_:)``.
     func changes() throws(TablesError) -> Changes? {
-        guard !hasOperations else { return nil }
+        guard isIdempotent else { return nil }
         return try decodeBody { reader throws(WireError) in try Changes(from: &reader, format: bytes[0]) }
     }
 

@@ -94,7 +94,7 @@ extension ChangeCollector {
         // A higher rank would replace the zero to which the increments of an inserted row are added.
         let isPlain = value == fill.frequent || row.state.has(.count, field.id)
         let first = columnFill(value, declared: fill.declared, isPlain: isPlain, field, of: row.table)
-        guard let entry = try first.entry(for: row, isNoted: isNoted, isEdited: isEdited, in: store) else { return }
+        guard let entry = try first.entry(for: row, isNoted: isNoted, in: store) else { return }
         entries.append(entry)
         if entry.rank > .declaredDefault { backfills.insert("\(row.table.name).\(field.name)") }
     }

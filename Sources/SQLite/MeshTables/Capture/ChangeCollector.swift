@@ -12,15 +12,11 @@ final class ChangeCollector: DatabasePart, UsesClock, UsesCatalog, UsesStore, Us
     private(set) var inheritedCounters: [Int: SQLValue]?
     /// The values to which restoring a conflict has set counters of that row, by column ID.
     var restoredCounters: [Int: Int64] = [:]
-    /// Whether triggers have noted more changes of that row than a backfill explains.
-    private(set) var isEdited: Bool = false
     /// Whether a trigger has noted that row, as it does for a backfill.
     private(set) var isNoted: Bool = false
     /// Whether triggers have noted all that happened to that row.
     private(set) var isFullyNoted: Bool = true
-    /// By table ID: the deleted rows; the list stays empty while no row is parked.
-    private var deletedRows: [Int64: [Row]] = [:]
-    private var hasParkedRows: Bool = false
+    private var tablesWithDeletions: Set<Int64> = []
     /// The names of the new columns that already had other values than their default.
     var backfills: Set<String> = []
 
@@ -38,9 +34,6 @@ final class ChangeCollector: DatabasePart, UsesClock, UsesCatalog, UsesStore, Us
             guard let layout = table.layout else { continue }
             let touches: [TouchedRows.Touch] = touched[table.id]?.touches ?? []
             if touched[table.id]?.includesAll == true { try collectAllRows(of: table, layout) }
-            if migrations[table.id]?.isExtension == true, touched[table.id]?.areAllNoted == true {
-                touched[table.id]?.areAllNoted = try hasTouchedAllRows(of: table)
-            }
             var predecessors: [Int: EncodedKey] = [:]
             for index in touches.indices {
                 guard let key = touches[index].formerKey else { continue }
@@ -53,9 +46,7 @@ final class ChangeCollector: DatabasePart, UsesClock, UsesCatalog, UsesStore, Us
                 try collect(touches[index], values, stored, predecessor: predecessors[index], table, layout)
             }
             try fillRemainingRows(of: table, layout)
-            if migrations[table.id] != nil { try fillParkedRows(of: table, layout) }
         }
-        for table in catalog.tables { try parking.noteParkedChildren(of: deletedRows[table.id] ?? [], in: table) }
         for name in backfills.sorted() {
             notify("the first values of \(name) count as a backfill; any that lose are listed as conflicts")
         }
@@ -69,23 +60,6 @@ final class ChangeCollector: DatabasePart, UsesClock, UsesCatalog, UsesStore, Us
         }
     }
 
-    /// Gives the parked rows, which a migration has not seen, a value for new columns that need one.
-    @_optimize(none)
-    private func fillParkedRows(of table: Table, _ layout: TableLayout) throws(TablesError) {
-        for (field, column) in zip(layout.fields, layout.definition.columns) where column.isNotNull {
-            guard let fill = migrations[table.id]?.newColumns[field.id], fill.declared == .null, fill.frequent != .null
-            else { continue }
-            version = clock.version()
-            for id in try parking.identities(in: table) {
-                let row = try store.row(id, of: table)
-                guard row.state.isAlive, row.state.winner(.value, field.id) == nil else { continue }
-                try editor.save(row, with: [entry(fill.frequent, field, rank: .declaredDefault)])
-                let name = "\(table.name) \(try row.key.listed)"
-                notify("\(name) is parked, and gets the most frequent \(field.name), \(fill.frequent)")
-            }
-        }
-    }
-
     /// Prepares for the entries of one row.
     func begin(_ touch: TouchedRows.Touch, of table: Table) {
         let migration = migrations[table.id]
@@ -96,8 +70,6 @@ final class ChangeCollector: DatabasePart, UsesClock, UsesCatalog, UsesStore, Us
             version = unnotedVersion ?? clock.version(isInherited: touch.isInherited)
         }
         isNoted = touch.isNoted
-        let mayBeBackfilled = migration?.hasLostTriggers == false && touched[table.id]?.areAllNoted == true
-        isEdited = touch.noteCount > (mayBeBackfilled ? 1 : 0)
         isFullyNoted = touch.isNoted && migration?.hasLostTriggers != true
         inheritedCounters = touch.isInherited ? nil : touch.inheritedCounters
         restoredCounters = touch.restoredCounters
@@ -175,12 +147,6 @@ final class ChangeCollector: DatabasePart, UsesClock, UsesCatalog, UsesStore, Us
         return isRestarted
     }
 
-    private func hasTouchedAllRows(of table: Table) throws(TablesError) -> Bool {
-        let count = touched[table.id]?.touches.count ?? 0
-        let query = "SELECT 1 FROM main.\(quoted(table.name)) NOT INDEXED LIMIT 1 OFFSET ?"
-        return try !connection.hasRows(query, [SQLValue(count)])
-    }
-
     // MARK: - Rows
 
     func delete(_ row: Row) throws(TablesError) {
@@ -200,13 +166,9 @@ final class ChangeCollector: DatabasePart, UsesClock, UsesCatalog, UsesStore, Us
         row.shownKey = nil
         if row.state.isAlive {
             try restores.recordDeletionOfInherited(row)
-            if deletedRows[row.table.id] == nil {
-                deletedRows[row.table.id] = []
-                hasParkedRows = try parking.hasParkedRows
+            if tablesWithDeletions.insert(row.table.id).inserted {
                 try delayedActions.noteWaitingChildren(of: row.table)
             }
-            // The copy has no remote context, by which `noteParkedChildren` recognizes a local deletion.
-            if hasParkedRows { deletedRows[row.table.id]?.append(Row(row.table, row.id)) }
             try editor.write(row.state.deletion(), to: row)
         }
         try store.save(row)

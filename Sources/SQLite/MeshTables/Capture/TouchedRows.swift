@@ -16,8 +16,8 @@ final class TouchedRows {
         var isVacated: Bool = false
         /// The time of the last note.
         var time: Instant?
-        /// How often a trigger has noted the row.
-        var noteCount: Int = 0
+        /// Whether a trigger has noted the row, as opposed to a comparison.
+        var isNoted: Bool = false
         /// The key that the row had before updates changed it.
         var formerKey: [SQLValue]?
         /// Whether all notes are from before this file was copied or restored.
@@ -32,8 +32,6 @@ final class TouchedRows {
         /// The values to which restoring a conflict has set counters, by column ID.
         var restoredCounters: [Int: Int64] = [:]
 
-        /// Whether a trigger has noted the row, as opposed to a comparison.
-        var isNoted: Bool { noteCount > 0 }
     }
 
     private(set) var touches: [Touch] = []
@@ -41,8 +39,6 @@ final class TouchedRows {
     var includesAll: Bool = false
     private var indices: [EncodedKey: Int] = [:]
     private var lastUpdatedKey: [SQLValue] = []
-    /// After a migration: whether triggers have noted all rows of the table.
-    var areAllNoted: Bool = true
 
     subscript(key: [SQLValue]) -> Touch? { indices[EncodedKey(key)].map { touches[$0] } }
 
@@ -61,7 +57,7 @@ final class TouchedRows {
     /// Adds a row that differs from what was last shared, whether or not it was noted.
     func add(_ key: [SQLValue]) {
         let count = touches.count
-        if index(of: key) == count { (touches[count].isInherited, areAllNoted) = (false, false) }
+        if index(of: key) == count { touches[count].isInherited = false }
     }
 
     /// Records the value of a counter before an update that was made after the file was copied or restored.
@@ -88,7 +84,7 @@ final class TouchedRows {
         if event == .update { lastUpdatedKey = key }
         guard let index = index(of: key) else { return }
         let earlier = touches[index]
-        touches[index].noteCount += 1
+        touches[index].isNoted = true
         if tag > 0 { touches[index].time = Instant(nanoseconds: Int64(truncatingIfNeeded: tag >> 12) &* 1_000_000) }
         touches[index].isVacated = event == .deletion
         touches[index].isEditedSinceInsertion = earlier.insertion != nil && !earlier.isVacated

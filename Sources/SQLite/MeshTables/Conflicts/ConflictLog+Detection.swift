@@ -44,17 +44,8 @@ extension ConflictLog {
         let losers = state.losers
         guard !losers.isEmpty else { return }
         let known = before.isAlive ? before.losers : []
-        for loser in losers where !unlisted.contains(loser.column) {
-            if try isCopiedCount(loser, in: state) {
-                // A copy has the value of a later moment, which the increments may only have reached now.
-                guard known.contains(loser), !transaction.isDeferred, try !isCopiedCount(loser, in: before) else {
-                    continue
-                }
-                try remove(
-                    where: Self.isCellConflict,
-                    [row.table.sqlID, row.id.value, SQLValue(loser.column)] + loser.version.values)
-            }
-            if known.contains(loser) { continue }
+        for loser in losers where !unlisted.contains(loser.column) && !known.contains(loser) {
+            if try isCopiedCount(loser, in: state) { continue }
             let isRepeated: Bool = state.winner(.value, loser.column)?.value == .some(loser.value)
             if isRepeated, row.table.columns[loser.column].rule != .lastWriterWins { continue }
             if case .custom(let expression) = row.table.columns[loser.column].rule, loser.rank == .write,

@@ -33,8 +33,6 @@ final class ConflictLog: DatabasePart, UsesClock, UsesCatalog, UsesStore {
 
     /// The number of the last conflict; a file of format 2 or 3 has no such setting.
     static let counterSetting: String = "last conflict"
-    static let isCellConflict: String = "t = ? AND k = ? AND c = ? AND stamp = ? AND author = ?"
-    /// The key among the lost values of a cell which says that the winner was the same number.
     private static let repeatMark: Int = 1 << 19
     /// The timestamp of a conflict that no later insertion ends.
     private static let never: HybridLogicalClock.Stamp = HybridLogicalClock.Stamp(.max >> 1)
@@ -147,7 +145,7 @@ final class ConflictLog: DatabasePart, UsesClock, UsesCatalog, UsesStore {
     /// Records a value that has lost against another of its cell.
     func recordLoser(_ loser: Entry, of row: Row) throws(TablesError) {
         let key = [row.table.sqlID, row.id.value, SQLValue(loser.column)] + loser.version.values
-        guard try records(where: Self.isCellConflict, key).isEmpty else { return }
+        guard try records(where: "t = ? AND k = ? AND c = ? AND stamp = ? AND author = ?", key).isEmpty else { return }
         try add(Array(key[..<3]), lost: try encoded(loser, in: row.state), loser.version)
     }
 

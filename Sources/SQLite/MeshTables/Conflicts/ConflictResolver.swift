@@ -4,7 +4,6 @@ import MeshCore
 ///
 /// Restoring is an ordinary write, which reaches all machines. If a constraint refuses it, the conflict stays.
 final class ConflictResolver: DatabasePart, UsesCatalog, UsesStore, UsesConflictLog, UsesTransactions {
-    /// Replaces the winning value with the losing one, or inserts a deleted row again.
     @_optimize(none)
     func restore(_ conflict: Conflict) throws {
         guard !conflict.lost.isEmpty else { return try dismiss(conflict) }
@@ -56,7 +55,6 @@ final class ConflictResolver: DatabasePart, UsesCatalog, UsesStore, UsesConflict
                 + "restoring would overwrite it")
     }
 
-    /// Discards a losing value, on this replica only.
     func dismiss(_ conflict: Conflict) throws(TablesError) {
         func remove() throws(TablesError) { try conflictLog.remove(where: "n = ?", [.integer(conflict.id)]) }
         // The application may call this within a transaction of its own.

@@ -1,11 +1,9 @@
 import MeshCore
 
-/// Remembers the deletions whose foreign key actions must run later, because the parent or child could not be written.
+/// Remembers the deletions whose foreign key actions must run later, because the application had not seen a child.
 ///
-/// Its table may have been unshared, paused or in a rebuild, or a migration had yet to add its table or column. The
-/// marks are stored, and are removed once every table has caught up.
+/// A migration may have yet to add its table or column. The marks are removed once every table has caught up.
 final class DelayedActions: DatabasePart, UsesClock, UsesCatalog {
-    // MARK: - Children that wait
 
     /// Whether some stored values are not in the application's tables, and may refer to a parent.
     private var hasWaitingValues: Bool {
@@ -19,7 +17,7 @@ final class DelayedActions: DatabasePart, UsesClock, UsesCatalog {
 
     /// Records that the application has deleted rows whose children it may not have seen.
     func noteWaitingChildren(of table: Table) throws(TablesError) {
-        if try file.hasRowsSetAside || hasWaitingValues { try file.set("orphans of \(table.id)", to: 1) }
+        if hasWaitingValues { try file.set("orphans of \(table.id)", to: 1) }
     }
 
     func linksToDeletedParents(from table: Table) throws(TablesError) -> [TableLink] {
@@ -43,33 +41,7 @@ final class DelayedActions: DatabasePart, UsesClock, UsesCatalog {
     }
 
     func forgetDeletionsOfParents() throws(TablesError) {
-        if !hasWaitingValues, try !file.hasRowsSetAside { try connection.removeSettings(startingWith: "orphans of ") }
+        if !hasWaitingValues { try connection.removeSettings(startingWith: "orphans of ") }
     }
 
-    // MARK: - Deletions that wait
-
-    private func contextPrefix(of table: Table) -> String { "deleted after \(table.id) " }
-
-    private func contextName(of row: Row) -> String { contextPrefix(of: row.table) + "\([row.id.value].digest)" }
-
-    /// Records what the authors of deletions had seen, because the actions only concern the other children.
-    func saveContextsOfDeletions(among rows: [Row], in table: Table) throws(TablesError) {
-        guard catalog.foreignKeys.contains(where: { table.description.names.overlaps(Names($0.parent)) }) else {
-            return
-        }
-        for row in rows where !row.state.isAlive && row.shownKey != nil {
-            guard let context = row.remoteContext else { continue }
-            // A concurrent update of the deleted row must not make its other children seem concurrent.
-            let seen = try contextOfDeletion(of: row)?.union(with: context) ?? context
-            try connection.set(contextName(of: row), to: .encoding(seen.encode))
-        }
-    }
-
-    func contextOfDeletion(of row: Row) throws(TablesError) -> SyncProgress? {
-        try connection.setting(contextName(of: row)).decoding(SyncProgress.init(from:))
-    }
-
-    func forgetContextsOfDeletions(in table: Table) throws(TablesError) {
-        try connection.removeSettings(startingWith: contextPrefix(of: table))
-    }
 }

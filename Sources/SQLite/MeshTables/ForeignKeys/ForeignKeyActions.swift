@@ -97,16 +97,6 @@ final class ForeignKeyActions: DatabasePart, UsesClock, UsesCatalog, UsesStore, 
             notify("the foreign key of \(child.name) could not follow \(key.parent): \(error)")
             return []
         }
-        let ids = parents.compactMap { $0.count == 1 ? $0[0].integer : nil }
-        // One query for all ids reads a table without an index on the reference only once.
-        if ids.count == parents.count, let index = child.index(of: key.childColumns[0]),
-            child.columns[index].affinity.preserves(0)
-        {
-            let rows = try connection.all(
-                "\(select) \(key.childColumns.quotedList) IN (SELECT value FROM json_each(?))", [SQLValue("\(ids)")])
-            let groups = Dictionary(grouping: rows) { $0[index] }
-            return parents.map { groups[$0[0]] ?? [] }
-        }
         var groups: [[[SQLValue]]] = []
         for parent in parents {
             var rows = try connection.all(query, parent)
@@ -204,13 +194,11 @@ final class ForeignKeyActions: DatabasePart, UsesClock, UsesCatalog, UsesStore, 
                 do throws(TablesError) {
                     // No batch contains what triggers write for a declared action on a concurrent child.
                     let isAuthor = try hasWrittenReference(of: action, key, shared)
-                    let lastNote = isAuthor ? try connection.integer("SELECT max(n) FROM mesh_notes") : 0
                     file.hooks.hasSkippedWrite = false
                     let isDone = try triggerRunner.runWithTriggers(
                         action.reference == nil ? deletion : update, (action.reference ?? []) + action.locator,
                         on: child, isTarget: shared?.layout?.isTriggerTarget == true, writesSharedTables: isAuthor)
                     guard isDone else { continue }
-                    if isAuthor { try listDeletionsByTriggers(after: lastNote, of: action, shared) }
                     if shared != nil, file.hooks.hasSkippedWrite {
                         notify(
                             "\(child.name) \(child.key.map { action.values[$0] }.listed) follows \(key.parent) without "
@@ -243,24 +231,6 @@ final class ForeignKeyActions: DatabasePart, UsesClock, UsesCatalog, UsesStore, 
         else { return false }
         let writes = row.writes(of: key.childColumns.compactMap { shared.description.column(named: $0) })
         return writes.max { $1.beats($0) }?.version.author == clock.author
-    }
-
-    /// Lists the other shared rows that triggers have deleted during an action, which no application has asked for.
-    @_optimize(none)
-    private func listDeletionsByTriggers(after lastNote: Int64, of action: Action, _ shared: Table?) throws(TablesError)
-    {
-        let event = SQLValue.integer(CaptureTriggers.Event.deletion.rawValue)
-        var listed: Set<Row.Reference> = []
-        let query = "SELECT * FROM mesh_notes WHERE n > ? AND event = ?"
-        for note in try connection.all(query, [.integer(lastNote), event]) {
-            guard let table = catalog.table(note[1].integer ?? 0), let layout = table.layout else { continue }
-            let key = Array(note.dropFirst(4).prefix(table.key.count))
-            if table === shared, action.reference == nil, key == layout.key(of: action.values) { continue }
-            guard try connection.row(key, layout) == nil, let row = try store.shownRow(key, of: table),
-                listed.insert(row.reference).inserted
-            else { continue }
-            try conflictLog.recordLoss(of: row)
-        }
     }
 
     @_optimize(none)

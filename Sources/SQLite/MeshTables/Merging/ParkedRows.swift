@@ -49,12 +49,6 @@ final class ParkedRows: DatabasePart, UsesCatalog, UsesStore {
         return rows
     }
 
-    func liveParkedRows(of table: Table) throws(TablesError) -> [Row] {
-        try identities(in: table).map { id throws(TablesError) in try store.row(id, of: table) }.filter {
-            $0.state.isAlive
-        }
-    }
-
     /// Marks the parked rows as changed whose tables are touched, or are connected to such a table by foreign keys.
     func addParkedRows() throws(TablesError) {
         var (touched, last): (Set<Int64>, Table?) = (transaction.touchedTables, nil)
@@ -75,42 +69,6 @@ final class ParkedRows: DatabasePart, UsesCatalog, UsesStore {
         }
     }
 
-    /// Marks the parked children of deleted rows, which the actions of foreign keys cannot reach until they return.
-    ///
-    /// The author of a remote deletion has handled the children that it had seen, or has left them as orphans.
-    func noteParkedChildren(of deleted: [Row], in table: Table) throws(TablesError) {
-        for link in catalog.links where link.parent === table && !deleted.isEmpty {
-            let parked = try identities(in: link.child)
-            guard !parked.isEmpty else { continue }
-            // Other values of a deleted row may have changed since a child referred to them.
-            let positions = link.parentFields.compactMap { link.parentLayout.key.firstIndex(of: $0) }
-            let isKey = positions.count == link.parentFields.count
-            var parents: [[SQLValue]: [Row]] = [:]
-            for row in deleted {
-                let key = try row.key
-                parents[isKey ? positions.map { key[$0].looseKey } : [], default: []].append(row)
-            }
-            let view = store.view(of: link.child, link.childLayout)
-            for id in parked {
-                let child = try store.row(id, of: link.child)
-                guard child.state.isAlive else { continue }
-                let values = try view.target(of: child).values
-                let writes = child.writes(of: link.childColumns)
-                let isMissed = parents[isKey ? link.childFields.map { values[$0].looseKey } : []]?.contains { parent in
-                    parent.remoteContext.map { transaction.isAnyConcurrent(writes, of: child, with: $0) } ?? true
-                }
-                if isMissed == true { try file.set(Self.orphanMark(of: child), to: 1) }
-            }
-        }
-    }
-
-    /// Removes the mark of a row that is no longer parked, and returns whether it had one.
-    func takeOrphanMark(of row: Row) throws(TablesError) -> Bool {
-        try connection.remove(Self.orphanMark(of: row))
-    }
-
-    private static func orphanMark(of row: Row) -> String { "orphans \(row.table.id) \([row.id.value].digest)" }
-
     /// Returns a deletion for each parent that has gone while its child was parked, and so out of reach of the action.
     func missingParentsOfReturnedRows() -> [ParentChange] {
         defer { returnedRows = [] }
@@ -120,16 +78,5 @@ final class ParkedRows: DatabasePart, UsesCatalog, UsesStore {
                 link.shownReference(of: row).map { link.deletion(of: $0, concerning: row) }
             }
         }
-    }
-}
-
-extension SQLValue {
-    /// A form that is the same for all values that a foreign key may match, whatever their affinity and collation.
-    fileprivate var looseKey: SQLValue {
-        if let id = asInteger { return id }
-        guard let text = string else { return self }
-        let trimmed = String(text.folded.reversed().drop { $0 == " " }.reversed())
-        guard let number = Double(trimmed), !number.isNaN else { return SQLValue(trimmed) }
-        return SQLValue.real(number).asInteger ?? .real(number)
     }
 }

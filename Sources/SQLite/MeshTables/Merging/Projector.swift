@@ -32,14 +32,10 @@ final class Projector: DatabasePart, UsesBatchLog, UsesCatalog, UsesStore, UsesP
             let view = store.view(of: table, layout)
             func add(_ row: Row) throws(TablesError) {
                 guard try !view.isCurrent(row) else { return }
-                if !row.state.isAlive, row.remoteContext == nil {
-                    row.remoteContext = try delayedActions.contextOfDeletion(of: row)
-                }
                 if try delayedActions.showsReference(row, through: blindLinks, view) { parking.noteReturn(of: row) }
                 store.markChanged(row)
             }
             try store.forEachRow(of: table, among: ids, add)
-            try delayedActions.forgetContextsOfDeletions(in: table)
             hasCaughtUp = true
         }
         if hasCaughtUp { try delayedActions.forgetDeletionsOfParents() }
@@ -51,14 +47,11 @@ final class Projector: DatabasePart, UsesBatchLog, UsesCatalog, UsesStore, UsesP
         for table in catalog.tablesFromParents {
             guard let rows = rows[table.id] else { continue }
             if let layout = table.writableLayout {
-                try parking.noteParkedChildren(
-                    of: rows.filter { !$0.state.isAlive && $0.remoteContext != nil }, in: table)
                 writers.append(TableWriter(of: table, layout, for: self))
                 try writers.last?.prepare(rows)
             } else {
                 table.isBehind = true
                 for row in rows { try store.save(row) }
-                try delayedActions.saveContextsOfDeletions(among: rows, in: table)
             }
         }
         try triggerRunner.startApplying()
@@ -75,7 +68,7 @@ final class Projector: DatabasePart, UsesBatchLog, UsesCatalog, UsesStore, UsesP
             try runLocalActions(of: writer)
         }
         try lateChildren.note(among: rows)
-        _ = store.takeChangedRows { _ in true }
+        store.takeChangedRows()
         changes += parking.missingParentsOfReturnedRows()
         try batchLog.publish()
         // The triggers have noted the writes above, whereas the following ones are local changes.

@@ -6,7 +6,6 @@ import MeshCore
 final class Receiver: DatabasePart, UsesLongValues, UsesCatalog, UsesStore, UsesRestores, UsesMatcher, UsesAgreement,
     UsesMerger, UsesSnapshots, UsesRunner, UsesLongMerge, UsesTransactions
 {
-    /// Applies batches from other databases, each atomically.
     func apply(_ batches: [Batch]) throws(TablesError) {
         if file.worksInSlices, !batches.isEmpty {
             try applyInSlices(batches)
@@ -97,7 +96,6 @@ final class Receiver: DatabasePart, UsesLongValues, UsesCatalog, UsesStore, Uses
         return weight > file.pace.rowCount
     }
 
-    /// Merges another database's snapshot, and keeps the changes that the snapshot lacks.
     func resync(with snapshot: Bytes) throws(TablesError) {
         let decoded = try snapshot.decoding(Snapshot.init)
         let disagreement: String? = try transactions.withCurrentState { agreement.disagreement(with: decoded.changes) }

@@ -8,12 +8,12 @@ typealias FreedRow = (table: Int64, id: EncodedKey, entries: [Entry])
 /// A merge keeps the local changes that the snapshot lacks, and deletes the rows that its sender has deleted and freed.
 /// Afterwards the version vector covers the snapshot's.
 final class Snapshots: DatabasePart, UsesBatchLog, UsesCatalog, UsesStore, UsesConflictLog, UsesTombstones, UsesMerger {
-    func snapshot(of tables: [Table]) throws(TablesError) -> Bytes {
+    func snapshot() throws(TablesError) -> Bytes {
         var header = WireWriter()
         header.byte(Batch.version)
         header.values(transaction.progress, try tombstones.compactionState)
         var changes = ChangeWriter()
-        for table in tables {
+        for table in catalog.tablesFromParents where table.description.presence != .retired {
             changes.describe(table)
             try store.forEachRow(of: table) { changes.add($0.state.entries, to: $0) }
         }

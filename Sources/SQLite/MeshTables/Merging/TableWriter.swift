@@ -11,7 +11,6 @@ final class TableWriter: DatabasePart, UsesClock, UsesCatalog, UsesStore, UsesCo
     let table: Table
     let layout: TableLayout
     let insertion: RowStatement
-    let deletion: RowStatement
 
     private var deleted: [Row] = []
     /// Copies of the rows that give up their place in the table for that of their predecessor.
@@ -31,7 +30,6 @@ final class TableWriter: DatabasePart, UsesClock, UsesCatalog, UsesStore, UsesCo
         self.table = table
         self.layout = layout
         self.insertion = layout.insertRow
-        self.deletion = layout.deleteRow
         super.init(for: owner)
     }
 
@@ -81,19 +79,19 @@ final class TableWriter: DatabasePart, UsesClock, UsesCatalog, UsesStore, UsesCo
 
     func deleteRows() throws(TablesError) {
         for row in vacated {
-            try run(deletion, row.shownKey ?? [])
+            try run(layout.deleteRow, row.shownKey ?? [])
             try recordParentChange(of: row, to: nil)
         }
         for row in deleted {
             if let key = row.shownKey {
                 if let actual = try connection.row(key, layout) {
-                    try run(deletion, key)
+                    try run(layout.deleteRow, key)
                     try listMissedChange(of: row, actual, in: layout.cells)
                 }
                 try recordParentChange(of: row, to: nil)
                 row.shownKey = nil
             }
-            if try unpark(row) { _ = try parking.takeOrphanMark(of: row) }
+            _ = try unpark(row)
             try store.save(row)
         }
     }
@@ -200,7 +198,7 @@ final class TableWriter: DatabasePart, UsesClock, UsesCatalog, UsesStore, UsesCo
         }
         if try unpark(row) {
             notify("\(table.name) \(layout.key(of: values).listed) is no longer parked")
-            if try parking.takeOrphanMark(of: row) { parking.noteReturn(of: row) }
+            parking.noteReturn(of: row)
         }
         try store.save(row)
     }
@@ -211,7 +209,7 @@ final class TableWriter: DatabasePart, UsesClock, UsesCatalog, UsesStore, UsesCo
     private func takeOut(_ row: Row) throws(TablesError) {
         guard let key = row.shownKey else { return }
         if let actual = try connection.row(key, layout) { try listMissedChange(of: row, actual, in: layout.cells) }
-        try triggerRunner.keepingChildren(of: table) { () throws(TablesError) in try run(deletion, key) }
+        try triggerRunner.keepingChildren(of: table) { () throws(TablesError) in try run(layout.deleteRow, key) }
         // The value of the key shows on its return that it may have children.
         (row.shownKey, row.shown) = (nil, [])
         row[shown: table.key[0]] = .some(key[0])

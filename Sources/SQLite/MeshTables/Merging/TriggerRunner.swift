@@ -150,22 +150,17 @@ final class TriggerRunner: DatabasePart, UsesCatalog {
         return true
     }
 
-    /// Creates temporary triggers that skip all writes to a table, and appends their names.
-    private func block(_ table: String, _ purpose: String, _ names: inout [String]) throws(TablesError) {
-        for event in Self.events {
-            let name = "mesh_\(purpose)_\(names.count)"
-            try connection.run(
-                "CREATE TEMP TRIGGER \(name) BEFORE \(event) ON main.\(quoted(table)) BEGIN SELECT RAISE(IGNORE); END")
-            names.append(name)
-        }
-    }
-
     /// Parks or returns a row without letting the application's triggers change its children in unshared tables.
     @_optimize(none)
     func keepingChildren(of table: Table, _ body: () throws(TablesError) -> Void) throws(TablesError) {
         var names: [String] = []
         for key in catalog.foreignKeys where key.parent == table.name.folded && table.layout?.hasTriggers == true {
-            if catalog.sharedTable(named: key.child) == nil { try block(key.child, "keep", &names) }
+            for event in Self.events where catalog.sharedTable(named: key.child) == nil {
+                let (name, child) = ("mesh_keep_\(names.count)", "main.\(quoted(key.child))")
+                try connection.run(
+                    "CREATE TEMP TRIGGER \(name) BEFORE \(event) ON \(child) BEGIN SELECT RAISE(IGNORE); END")
+                names.append(name)
+            }
         }
         defer { for name in names { try? connection.run("DROP TRIGGER IF EXISTS temp.\(name)") } }
         try body()

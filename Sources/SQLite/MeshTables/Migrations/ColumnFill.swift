@@ -16,10 +16,8 @@ struct ColumnFill {
 
     /// Returns the entry that a row needs, if any.
     ///
-    /// - Parameters:
-    ///   - isNoted: Whether a trigger has noted the row, as it does for a backfill.
-    ///   - isEdited: Whether triggers have noted more changes of it than a backfill explains.
-    func entry(for row: Row, isNoted: Bool = false, isEdited: Bool = false, in store: RowStore)
+    /// - Parameter isNoted: Whether a trigger has noted the row, as it does for a backfill or an edit.
+    func entry(for row: Row, isNoted: Bool = false, in store: RowStore)
         throws(TablesError) -> Entry?
     {
         guard !keptColumns.isEmpty else { return row.state[entry.column].isEmpty && row.state.isAlive ? entry : nil }
@@ -29,8 +27,8 @@ struct ColumnFill {
         guard entry.rank == .declaredDefault else {
             return winner?.version.author == entry.version.author ? nil : first
         }
-        // The edit is concurrent with any write of another computer, but its old column may be gone.
-        if isEdited, first.provenance.source > .zero {
+        // An edit is concurrent with any write of another computer, but its old column may be gone.
+        if isNoted, first.provenance.source > .zero {
             first.provenance.seen = max(first.provenance.seen, entry.version.stamp)
         }
         // A backfill can compute the default, too.

@@ -30,11 +30,8 @@ final class MigrationFollower: DatabasePart, UsesClock, UsesBatchLog, UsesCatalo
             if migration.isExtension, !migration.newColumns.isEmpty {
                 try connection.set(nullsSetting(of: table), to: 1)
             }
-            if !migration.isExtension, table.isBehind { table.markBehind(nil) }
-            try store.forgetWaitingRows(of: table)
             // Peers learn of the new schema even if no row changes.
             if table.wasCaptured, table.description != before { batchLog.announce(table) }
-            transaction.newColumns[table.id] = Set(migration.newColumns.keys)
             migrations[table.id] = migration
         }
         try catalog.loadLayouts()
@@ -49,6 +46,7 @@ final class MigrationFollower: DatabasePart, UsesClock, UsesBatchLog, UsesCatalo
             let unchanged = Migration(isExtension: true, converts: converts, keepsSharedRows: migration.keepsSharedRows)
             migrations[id] = converts || migration.keepsSharedRows ? unchanged : nil
         }
+        transaction.migrations = migrations
         return migrations
     }
 
@@ -81,7 +79,7 @@ final class MigrationFollower: DatabasePart, UsesClock, UsesBatchLog, UsesCatalo
                 plan.ids[index] ?? table.add(TableDescription.Column(names: Names(column.name), presence: .awaited))
             if table.wasCaptured, table.columns[id].presence != .present {
                 if !table.hadColumn(id) { migration.newColumns[id] = try fill(of: column, in: definition) }
-                if plan.ids[index] != nil { table.markBehind(try store.waitingRows(for: id, of: table)) }
+                if plan.ids[index] != nil { table.isBehind = true }
             }
             if let other = table.column(everNamed: column.name), other != id {
                 try matcher.absorb(column: other, into: id, of: table)

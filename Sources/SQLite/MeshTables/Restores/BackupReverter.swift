@@ -17,11 +17,10 @@ package struct Reversion {
 /// Takes the shared tables back to a backup by ordinary writes, which reach all machines.
 ///
 /// They come from a temporary copy, so the backup itself is never written.
-final class BackupReverter: DatabasePart, UsesCatalog, UsesConflictLog, UsesEditor, UsesParking, UsesTransactions {
+final class BackupReverter: DatabasePart, UsesCatalog, UsesStore, UsesEditor, UsesParking, UsesTransactions {
     /// How often the tables are compared; the application's triggers and `OR REPLACE` can undo an earlier write.
     private static let revertPasses: Int = 4
 
-    /// Gives the shared tables the rows that they have in a backup, in one transaction unless rows are parked.
     @_optimize(none)
     func revert(to path: String, of name: String? = nil) throws -> Reversion {
         try checkGroup(ofBackup: path, name)
@@ -32,12 +31,8 @@ final class BackupReverter: DatabasePart, UsesCatalog, UsesConflictLog, UsesEdit
         let targets = shared.filter { !$0.isAppendOnly }
         for table in targets { try checkColumns(of: table, in: backup) }
         var result = Reversion(skipped: shared.filter { $0.isAppendOnly }.map { $0.name })
-        let parked = try transactions.withCurrentState { () throws(TablesError) in try parking.allParkedRows() }
-        try revert(targets, to: backup, except: parked.map { ($0.table, $0.row) }, &result)
-        guard !parked.isEmpty else { return result }
-        // Most parked rows have now returned, whether or not the backup has them.
-        try deleteParkedRows(of: targets, unlessParkedIn: backup, &result)
-        try revert(targets, to: backup, except: [], &result)
+        try deleteParkedRows(of: targets, &result)
+        try revert(targets, to: backup, &result)
         return result
     }
 
@@ -78,16 +73,14 @@ final class BackupReverter: DatabasePart, UsesCatalog, UsesConflictLog, UsesEdit
 
     /// Deletes and lists rows that the application has not seen.
     @_optimize(none)
-    private func deleteParkedRows(of targets: [Table], unlessParkedIn backup: Connection, _ result: inout Reversion)
+    private func deleteParkedRows(of targets: [Table], _ result: inout Reversion)
         throws(TablesError)
     {
-        let kept = Set(try backup.all("SELECT k FROM mesh_parked").map { EncodedKey($0[0]) })
         let count = try transactions.withTransaction { () throws(TablesError) in
             var count = 0
             for table in catalog.tables where targets.contains(where: { $0.id == table.id }) {
-                for row in try parking.liveParkedRows(of: table) where !kept.contains(row.id) {
-                    try conflictLog.recordLoss(of: row)
-                    try editor.change(row, by: row.state.deletion())
+                for id in try parking.identities(in: table) {
+                    try editor.deleteAndList(try store.row(id, of: table))
                     count += 1
                 }
             }
@@ -98,7 +91,7 @@ final class BackupReverter: DatabasePart, UsesCatalog, UsesConflictLog, UsesEdit
 
     @_optimize(none)
     private func revert(
-        _ targets: [Table], to backup: Connection, except parked: [(table: String, row: [SQLValue])],
+        _ targets: [Table], to backup: Connection,
         _ result: inout Reversion
     ) throws {
         let checksKeys = connection.checksForeignKeys
@@ -107,10 +100,7 @@ final class BackupReverter: DatabasePart, UsesCatalog, UsesConflictLog, UsesEdit
         try transactions.withApplicationWrite {
             for _ in 0..<Self.revertPasses {
                 let count = result.count
-                for table in targets {
-                    try revert(
-                        table, to: backup, except: parked.filter { $0.table == table.name }.map { $0.row }, &result)
-                }
+                for table in targets { try revert(table, to: backup, &result) }
                 if result.count == count { return }
             }
             throw RevertError(description: "triggers or constraints keep the tables from taking the backup's rows")
@@ -118,7 +108,7 @@ final class BackupReverter: DatabasePart, UsesCatalog, UsesConflictLog, UsesEdit
     }
 
     @_optimize(none)
-    private func revert(_ table: Table, to backup: Connection, except parked: [[SQLValue]], _ result: inout Reversion)
+    private func revert(_ table: Table, to backup: Connection, _ result: inout Reversion)
         throws(TablesError)
     {
         guard let layout = table.writableLayout else { return }
@@ -127,11 +117,9 @@ final class BackupReverter: DatabasePart, UsesCatalog, UsesConflictLog, UsesEdit
             try connection.run(layout.deleteRow.plain, key)
             (result.count, result.deletionCount) = (result.count + 1, result.deletionCount + 1)
         }
-        let parkedKeys = Set(parked.map(layout.key(of:)))
         try backup.rows(layout.selectAll) { found throws(TablesError) in
             let (old, key) = (found.row, layout.key(of: found.row))
-            guard !key.contains(.null), case let current = try connection.row(key, layout), current != old,
-                current != nil || !parkedKeys.contains(key)
+            guard !key.contains(.null), case let current = try connection.row(key, layout), current != old
             else { return }
             result.count += 1
             if let current {

@@ -23,7 +23,7 @@ final class InheritedChanges: DatabasePart, UsesClock, UsesCatalog, UsesStore, U
     /// Whether any inherited change waits for its confirmation.
     var hasInheritedRows: Bool {
         get throws(TablesError) {
-            try knownToHaveRows.cached(!connection.settings(startingWith: Self.originalPrefix).isEmpty)
+            try knownToHaveRows.cached(connection.hasSettings(startingWith: Self.originalPrefix))
         }
     }
 

@@ -124,11 +124,7 @@ final class Catalog: DatabasePart {
             let layout = TableLayout(definition, ids: ids, rules: ids.map { table.columns[$0].rule })
             let name = table.name.folded
             layout.isUTF8 = isUTF8
-            let own = triggers.filter { $0.table.folded == name }.map { $0.sql.folded }
-            layout.hasTriggers = !own.isEmpty
-            let checks = own.filter { $0.includes("raise") && $0.includes("insert") }
-            let checked = tables.filter { other in checks.contains { $0.includes(other.name.folded) } }
-            layout.checkedTables = checked.map { $0.id }
+            layout.hasTriggers = triggers.contains { $0.table.folded == name }
             // A name with a quotation mark is spelled differently in SQL.
             let word = name.prefix { !"\"'`".contains($0) }
             layout.isTriggerTarget = triggers.contains { word.isEmpty || $0.sql.folded.includes(String(word)) }
@@ -152,10 +148,6 @@ final class Catalog: DatabasePart {
         func visit(_ id: Int64?) {
             guard let id, visited.insert(id).inserted, let table = table(id) else { return }
             for link in links where link.child === table { visit(link.parent.id) }
-            // A foreign key decides where a trigger suggests the opposite order.
-            for id in table.layout?.checkedTables ?? [] where !links.contains(where: { $0.child.id == id }) {
-                visit(id)
-            }
             ordered.append(table)
         }
         for table in tables { visit(table.id) }

@@ -31,7 +31,7 @@ struct TableMapping {
 /// Matches another database's tables and columns with the local ones, by their present and former names.
 ///
 /// What matches nothing is stored as awaited, so that adding a table or a column holds no change back.
-final class SchemaMatcher: DatabasePart, UsesCatalog, UsesStore, UsesConflictLog, UsesEditor, UsesDelayedActions {
+final class SchemaMatcher: DatabasePart, UsesCatalog, UsesStore, UsesConflictLog, UsesEditor {
     /// Returns the mappings of the tables of a batch or snapshot, by the sender's IDs.
     func mappings(for changes: Changes) throws(TablesError) -> [Int64: TableMapping] {
         var mappings: [Int64: TableMapping] = [:]
@@ -99,9 +99,7 @@ final class SchemaMatcher: DatabasePart, UsesCatalog, UsesStore, UsesConflictLog
         for (remoteID, column) in remote.columns.enumerated() where column.presence != .retired {
             if ids[remoteID] == nil, column.presence == .present || table.column(everNamed: column.names.current) == nil
             {
-                let id: Int = table.add(TableDescription.Column(names: column.names, presence: .awaited))
-                try store.listWaitingRows(for: id, of: table)
-                ids[remoteID] = id
+                ids[remoteID] = table.add(TableDescription.Column(names: column.names, presence: .awaited))
             }
             guard let id = ids[remoteID] else { continue }
             let isLocal: Bool = table.hadColumn(id)
@@ -148,7 +146,6 @@ final class SchemaMatcher: DatabasePart, UsesCatalog, UsesStore, UsesConflictLog
     /// Gives up a record, whose rows the ``Compactor`` then deletes in slices; its conflicts stay.
     func retire(_ table: Table) throws(TablesError) {
         (table.description.presence, table.isShared) = (.retired, false)
-        try delayedActions.forgetContextsOfDeletions(in: table)
         try connection.run("DELETE FROM mesh_parked WHERE t = ?", [table.sqlID])
     }
 }

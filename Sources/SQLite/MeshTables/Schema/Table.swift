@@ -57,9 +57,6 @@ final class Table {
         set { description.columns = newValue }
     }
 
-    /// Whether the table was shared and no longer is.
-    var isUnshared: Bool { wasCaptured && !isShared && description.presence == .dropped }
-
     /// Whether the application may not have seen what is stored for a row.
     var mayBeOutdated: Bool { isBehind || hasUnshownRows }
 
@@ -104,11 +101,11 @@ final class Table {
         return Array(all.dropFirst())
     }
 
-    /// Records that some rows may differ from the table, or with `nil` that any may.
-    func markBehind(_ ids: [EncodedKey]?) {
+    /// Records that some rows may differ from the table.
+    func markBehind(_ ids: [EncodedKey]) {
         let earlier = isBehind ? rowsBehind : []
         isBehind = true
-        rowsBehind = ids.flatMap { earlier?.union($0) }
+        rowsBehind = earlier?.union(ids)
     }
 
     /// Adds a column and returns its ID.

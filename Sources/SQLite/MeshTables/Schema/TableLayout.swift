@@ -21,8 +21,6 @@ final class TableLayout {
     let cells: [Int]
     /// Whether the application has triggers on the table.
     var hasTriggers: Bool = false
-    /// The IDs of the other shared tables that its triggers may read to refuse a row.
-    var checkedTables: [Int64] = []
     /// Whether a trigger of the application may write to the table.
     var isTriggerTarget: Bool = false
     /// Whether the database stores text as UTF-8, and so byte for byte.
@@ -65,8 +63,6 @@ final class TableLayout {
         self.init(definition, ids: Array(0..<count), rules: Array(repeating: .lastWriterWins, count: count))
     }
 
-    var keyList: String { definition.keyNames.quotedList }
-
     /// The counter fields.
     var counters: [Field] { fields.filter { $0.rule == .counter } }
 
@@ -79,7 +75,7 @@ final class TableLayout {
 
     /// The query for some columns of all rows in key order, in which each database appends to its indices.
     func select(_ names: [String]) -> String {
-        "SELECT \(definition.selection(names)) FROM \(quotedName) ORDER BY \(keyList)"
+        "SELECT \(definition.selection(names)) FROM \(quotedName) ORDER BY \(definition.keyNames.quotedList)"
     }
 
     func key(of values: [SQLValue]) -> [SQLValue] { key.map { values[$0] } }

@@ -3,22 +3,17 @@ import MeshCore
 /// Starts sharing the tables that the application names, with their merge rules.
 ///
 /// A request that is already met changes nothing and takes no write lock. A refused one shares no table at all.
-final class TableSharing: DatabasePart, UsesClock, UsesLongValues, UsesCatalog, UsesStore, UsesConflictLog, UsesMatcher,
-    UsesSnapshots, UsesRunner, UsesLongMerge, UsesTransactions
-{
-    /// Starts sharing tables, including their existing rows, which lose against any write that another database made.
+final class TableSharing: DatabasePart, UsesCatalog, UsesConflictLog, UsesMatcher, UsesRunner, UsesTransactions {
     @_optimize(none)
     func share(_ tables: [SharedTable]) throws(TablesError) {
         let hasWork = try transactions.withCurrentState { () throws(TablesError) in
             try newTables(among: tables).isEmpty ? !changedUnlistedColumns(in: tables).isEmpty : true
         }
         guard hasWork else { return }
-        let waiting = try copyWaitingRows(of: tables)
         try edit { () throws(TablesError) in
             let new: [SharedTable] = try newTables(among: tables)
             let shared: [String] = catalog.tables.filter { $0.isShared }.map { $0.name }
             if let error = try connection.validationErrors(for: new, besides: shared).first { throw error }
-            if let waiting { try setAside(waiting) }
             for request in new { try add(request) }
             for (table, ids) in try changedUnlistedColumns(in: tables) {
                 try conflictLog.setUnlistedColumns(ids, of: table)
@@ -121,75 +116,5 @@ final class TableSharing: DatabasePart, UsesClock, UsesLongValues, UsesCatalog, 
             }
         }
         return new
-    }
-}
-
-/// Sharing a long table for which remote rows have arrived already.
-///
-/// Those are *set aside* as a snapshot, and the table starts with an empty record. An ordinary first exchange follows,
-/// in slices: the capture of the local rows, and then the merge of that snapshot.
-extension TableSharing {
-    struct WaitingRows {
-        fileprivate let snapshot: Bytes
-        fileprivate var parts: LongValue?
-        /// The records of their tables by ID, and the batches that the database had.
-        fileprivate let records: [Int64: Bytes]
-        fileprivate let progress: SyncProgress
-    }
-
-    /// Returns `nil` if no rows wait for the tables, or if one slice can share them.
-    @_optimize(none)
-    private func copyWaitingRows(of requests: [SharedTable]) throws(TablesError) -> WaitingRows? {
-        guard file.worksInSlices, catalog.pause == nil else { return nil }
-        var waiting = try transactions.withCurrentState { () throws(TablesError) -> WaitingRows? in
-            var (found, isAnyLong) = ([Table](), false)
-            for request in requests where catalog.sharedTable(named: request.name) == nil {
-                guard try TableDefinition(request.name, connection) != nil else { return nil }
-                let query =
-                    "SELECT 1 FROM main.\(quoted(request.name)) NOT INDEXED LIMIT 1 OFFSET \(file.pace.rowCount)"
-                if try connection.compilationError(query) == nil, try connection.hasRows(query) { isAnyLong = true }
-                for table in catalog.tables where table.description.presence == .awaited && !table.wasCaptured {
-                    guard table.name.folded == request.name.folded, try store.hasStoredRows(table) else { continue }
-                    found.append(table)
-                    if try store.isLong(table) { isAnyLong = true }
-                }
-            }
-            guard isAnyLong, !found.isEmpty else { return nil }
-            let records = catalog.storedTables.filter { id, _ in found.contains { $0.id == id } }
-            return WaitingRows(
-                snapshot: try snapshots.snapshot(of: parentsFirst(found)), records: records,
-                progress: transaction.progress)
-        }
-        if let snapshot = waiting?.snapshot { waiting?.parts = try longValues.storeParts(of: snapshot) }
-        return waiting
-    }
-
-    /// Orders tables that have no layout yet by the foreign keys of the application's tables.
-    private func parentsFirst(_ unordered: [Table]) -> [Table] {
-        var (ordered, visited): ([Table], Set<Int64>) = ([], [])
-        func visit(_ table: Table) {
-            guard visited.insert(table.id).inserted else { return }
-            for key in catalog.foreignKeys where key.child == table.name.folded {
-                for parent in unordered where parent.name.folded == key.parent { visit(parent) }
-            }
-            ordered.append(table)
-        }
-        for table in unordered { visit(table) }
-        return ordered
-    }
-
-    /// Replaces the stored rows by their snapshot, unless another process has changed them since.
-    @_optimize(none)
-    private func setAside(_ waiting: WaitingRows) throws(TablesError) {
-        guard transaction.progress.without(clock.author) == waiting.progress.without(clock.author),
-            waiting.records.allSatisfy({ catalog.table($0.key)?.encoded == $0.value })
-        else { return }
-        for table in catalog.tables where waiting.records[table.id] != nil {
-            let empty = catalog.addTable(table.description)
-            empty.isBehind = true
-            try matcher.retire(table)
-        }
-        try longMerge.storeForMerge(waiting.snapshot, waiting.parts)
-        try connection.set(DatabaseFile.setAsideSetting, to: 1)
     }
 }

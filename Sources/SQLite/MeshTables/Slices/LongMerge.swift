@@ -6,8 +6,8 @@ import MeshCore
 /// or snapshot is stored first, and no process does other work on the file until it has finished the merge.
 ///
 /// The long batch of a migration goes the same way, for the values that change nothing in the application's tables.
-final class LongMerge: DatabasePart, UsesClock, UsesLongValues, UsesBatchLog, UsesStore, UsesParking,
-    UsesDelayedActions, UsesMatcher, UsesMerger, UsesSnapshots, UsesRunner
+final class LongMerge: DatabasePart, UsesClock, UsesLongValues, UsesBatchLog, UsesStore, UsesMatcher, UsesMerger,
+    UsesSnapshots, UsesRunner
 {
     private enum Source {
         case batch(Batch)
@@ -66,9 +66,8 @@ final class LongMerge: DatabasePart, UsesClock, UsesLongValues, UsesBatchLog, Us
             isSnapshot = true
         }
         var (pace, rows, weight, isOpen): (Pace, [Changes.Change], Int, Bool) = (file.pace, [], 0, true)
-        var (postponed, visitCount): ([Changes.Change], Int) = ([], 0)
+        var postponed: [Changes.Change] = []
         func visit(_ row: Changes.Change) throws(TablesError) {
-            visitCount += 1
             guard isOpen else { return }
             rows.append(row)
             // An update is tried before it is merged.
@@ -85,11 +84,6 @@ final class LongMerge: DatabasePart, UsesClock, UsesLongValues, UsesBatchLog, Us
         try changes.forEachRow { row throws(TablesError) in
             if isSnapshot ? row.isAlive : row.isPreexisting || row.isUpdate { try visit(row) } else { rest.append(row) }
         }
-        // A migration may change a row twice and undo the first change, so the postponed rows get a second try.
-        if !isSnapshot, visitCount - postponed.count > pace.rowCount, case let again = postponed {
-            postponed = []
-            for row in again { try visit(row) }
-        }
         _ = try slice { () throws(TablesError) in
             try connection.remove(DatabaseFile.mergeSetting)
             try complete(source, with: changes.with(postponed + rows + rest), freed: freed, at: position)
@@ -98,18 +92,16 @@ final class LongMerge: DatabasePart, UsesClock, UsesLongValues, UsesBatchLog, Us
         try runner.showUnshownRows()
     }
 
-    /// Returns the rows that must wait for the last slice: visible updates, and children whose parent may be missing.
+    /// Returns the rows that must wait for the last slice, because they are visible updates.
     private func mergeSlice(_ changes: Changes, context: SyncProgress, isSnapshot: Bool) throws(TablesError)
         -> [Changes.Change]
     {
-        let (missed, mappings) = (try missedChildren(among: changes), try matcher.mappings(for: changes))
+        let mappings = try matcher.mappings(for: changes)
         let views = mappings.compactMapValues { mapping in
             mapping.table.writableLayout.map { store.view(of: mapping.table, $0) }
         }
         func waits(_ change: Changes.Change) throws(TablesError) -> Bool {
-            guard change.isUpdate, let mapping = mappings[change.table] else {
-                return missed[Row.Reference(table: change.table, id: change.id)] != nil
-            }
+            guard change.isUpdate, let mapping = mappings[change.table] else { return false }
             let row = try store.row(change.id, of: mapping.table)
             guard row.state.isAlive, store.changedRow(row.id, of: row.table) == nil else { return true }
             guard let view = views[change.table] else { return false }
@@ -146,53 +138,10 @@ final class LongMerge: DatabasePart, UsesClock, UsesLongValues, UsesBatchLog, Us
         case .snapshot(var snapshot):
             try connection.run("DELETE FROM mesh_log WHERE n = ?", [position])
             snapshot.changes = rest
-            let missed = Set(try missedChildren(among: rest).values.map { $0.reference })
             try snapshots.merge(snapshot, freed: freed)
-            for row in store.changedRows where missed.contains(row.reference) { parking.noteReturn(of: row) }
-            if try connection.remove(DatabaseFile.setAsideSetting) { try delayedActions.forgetDeletionsOfParents() }
         }
     }
 
-    /// Returns the rows that were set aside and whose parent the application has deleted without seeing them.
-    ///
-    /// Peers take that deletion to have seen them, so this database must run the actions of the foreign keys.
-    private func missedChildren(among changes: Changes) throws(TablesError) -> [Row.Reference: Row] {
-        guard try file.hasRowsSetAside else { return [:] }
-        var children: [Row.Reference: Row] = [:]
-        let mappings = try matcher.mappings(for: changes)
-        for (id, mapping) in mappings {
-            let links = try delayedActions.linksToDeletedParents(from: mapping.table)
-            guard !links.isEmpty, let layout = mapping.table.writableLayout else { continue }
-            let view = store.view(of: mapping.table, layout)
-            for change in changes.rows where change.table == id {
-                let row = try store.row(change.id, of: mapping.table)
-                row.state.join(mapping.local(change.entries))
-                for link in links where row.state.isAlive {
-                    let isArriving = mappings.values.contains { $0.table === link.parent }
-                    guard try hasLostParent(row, link, view, isArriving: isArriving) else { continue }
-                    children[Row.Reference(table: id, id: change.id)] = row
-                }
-            }
-        }
-        return children
-    }
-
-    /// - Parameter isArriving: Whether the parent's table was set aside too, so that a missing row may yet come. Its
-    ///   remote deletions come last, so those that it has are the application's.
-    private func hasLostParent(_ row: Row, _ link: TableLink, _ view: TableView, isArriving: Bool)
-        throws(TablesError) -> Bool
-    {
-        let target = try view.target(of: row)
-        let reference = link.childFields.map { target.values[$0] }
-        guard !reference.contains(.null), link.childFields.contains(where: target.changed.contains),
-            isArriving ? true : try delayedActions.showsReference(row, through: [link], view)
-        else { return false }
-        if link.refersToKey {
-            let meant = try store.row(link.parentID(of: reference), of: link.parent)
-            if !meant.state.isAlive, !isArriving || meant.state.hasDeletion { return true }
-        }
-        return isArriving ? false : try !link.hasParent(reference, in: connection)
-    }
 }
 
 extension Changes.Change {

@@ -19,10 +19,9 @@ final class UnshownRows: DatabasePart, UsesBatchLog, UsesCatalog, UsesStore {
     }
 
     func loadUnshownTables() throws(TablesError) {
-        let hasAny = try connection.countSettings(startingWith: Self.unshownPrefix, upTo: 1) > 0
+        let hasAny = try connection.hasSettings(startingWith: Self.unshownPrefix)
         for table in catalog.tables {
-            table.hasUnshownRows =
-                hasAny ? try connection.countSettings(startingWith: prefix(of: table), upTo: 1) > 0 : false
+            table.hasUnshownRows = hasAny ? try connection.hasSettings(startingWith: prefix(of: table)) : false
         }
     }
 
@@ -36,7 +35,7 @@ final class UnshownRows: DatabasePart, UsesBatchLog, UsesCatalog, UsesStore {
                 if try !view.isCurrent(row) { store.markChanged(row) }
             }
         }
-        let changed = Dictionary(grouping: store.takeChangedRows { _ in true }) { $0.table.id }
+        let changed = Dictionary(grouping: store.takeChangedRows()) { $0.table.id }
         for table in catalog.tables where table.isBehind || changed[table.id] != nil {
             for row in changed[table.id] ?? [] { try store.save(row) }
             try list(changed[table.id] ?? [], of: table)
@@ -46,13 +45,14 @@ final class UnshownRows: DatabasePart, UsesBatchLog, UsesCatalog, UsesStore {
     private func list(_ rows: [Row], of table: Table) throws(TablesError) {
         table.isBehind = table.writableLayout == nil
         guard let layout = table.writableLayout else { return }
-        let (writer, fields) = (store.view(of: table, layout), transaction.newColumns[table.id] ?? [])
+        let (writer, migration) = (store.view(of: table, layout), transaction.migrations[table.id] ?? Migration())
         var ids: [Urgency: [EncodedKey]] = [:]
         for row in rows where try !writer.isCurrent(row) {
-            // The values of a new column can be written row by row, without splitting a transaction.
+            // A new table and the values of a new column can be written row by row, without splitting a transaction.
             let changed: [Int] = row.state.isAlive && row.shownKey != nil ? try writer.target(of: row).changed : []
-            let isAlone: Bool = !changed.isEmpty && changed.allSatisfy { fields.contains(layout.fields[$0].id) }
-            ids[isAlone ? .inSlices : .together, default: []].append(row.id)
+            let isAlone: Bool =
+                !changed.isEmpty && changed.allSatisfy { migration.newColumns[layout.fields[$0].id] != nil }
+            ids[isAlone || migration.isFirstShare ? .inSlices : .together, default: []].append(row.id)
         }
         // The lists are short, because long values in `mesh_state` would slow down every lookup there.
         let (length, name) = (max(1, file.pace.rowCount / 32), try connection.integer("SELECT random()"))
@@ -71,10 +71,9 @@ final class UnshownRows: DatabasePart, UsesBatchLog, UsesCatalog, UsesStore {
         guard catalog.hasUnshownRows else { return 0 }
         let query = "SELECT name, value FROM mesh_state WHERE name > ?1 AND name < ?1 || '~' LIMIT 1"
         var count = 0
-        for table in catalog.tables where table.hasUnshownRows {
+        for table in catalog.tablesFromParents where table.hasUnshownRows {
             guard table.writableLayout != nil else {
-                // Sharing a table again compares all its rows anyway.
-                if !table.isUnshared { table.isBehind = true }
+                table.isBehind = true
                 try connection.removeSettings(startingWith: prefix(of: table))
                 continue
             }

@@ -91,9 +91,8 @@ extension Connection {
         try all("SELECT name, value FROM mesh_state WHERE name > ?1 AND name < ?1 || '~'", [SQLValue(prefix)])
     }
 
-    func countSettings(startingWith prefix: String, upTo limit: Int) throws(TablesError) -> Int {
-        let query = "SELECT count(*) FROM (SELECT 1 FROM mesh_state WHERE name > ?1 AND name < ?1 || '~' LIMIT ?2)"
-        return Int(try integer(query, [SQLValue(prefix), SQLValue(limit)]))
+    func hasSettings(startingWith prefix: String) throws(TablesError) -> Bool {
+        try hasRows("SELECT 1 FROM mesh_state WHERE name > ?1 AND name < ?1 || '~' LIMIT 1", [SQLValue(prefix)])
     }
 
     func removeSettings(startingWith prefix: String) throws(TablesError) {

@@ -6,7 +6,6 @@ import MeshCore
 final class Compactor: DatabasePart, UsesClock, UsesLongValues, UsesBatchLog, UsesCatalog, UsesStore, UsesTombstones,
     UsesMatcher, UsesTransactions
 {
-    /// Deletes the logged batches that all of the given databases have applied, and what is left of deleted rows.
     @_optimize(none)
     func compact(heldBy others: [SyncProgress]) throws(TablesError) {
         guard !others.isEmpty else { return }
@@ -59,7 +58,6 @@ extension Compactor {
     /// The days for which unused values are kept, because a table may be shared again or a migration reverted.
     private static let graceDays: Int64 = 7
 
-    /// Hashes of the names that tables and columns had, and that no shared one has or had.
     var unusedNames: Set<UInt64> {
         var (unused, used): (Set<UInt64>, Set<UInt64>) = ([], [])
         let hasAny = catalog.tables.contains { (Entry.wholeRow..<$0.columns.count).contains(where: $0.isGone) }
@@ -73,7 +71,6 @@ extension Compactor {
         return unused.subtracting(used)
     }
 
-    /// Frees the values of dropped and unshared tables and of dropped columns, a week after all peers have followed.
     func freeValues(unusedBy peers: [Set<UInt64>]) throws(TablesError) {
         guard !peers.isEmpty else { return }
         let hasWork = try transactions.withCurrentState { () throws(TablesError) in try reviewValues(peers, limit: 0) }

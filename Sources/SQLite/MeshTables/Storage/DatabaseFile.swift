@@ -31,6 +31,10 @@ final class DatabaseFile {
         self.connection = connection
         self.hooks = try ConnectionHooks(connection)
         self.sidecar = Sidecar(database: connection.path)
+        for suffix in ["-journal", ""] where !connection.path.isEmpty {
+            _ = unsafe rename(
+                connection.path + Journal.formerSuffix + suffix, connection.path + Journal.suffix + suffix)
+        }
     }
 
     func begin(_ statement: String, _ next: Transaction) throws(TablesError) {
@@ -116,13 +120,6 @@ final class DatabaseFile {
         get throws(TablesError) { try connection.setting(Self.mergeSetting) != .null }
     }
 
-    /// Exists while the snapshot that is being merged holds rows that ``TableSharing`` has set aside.
-    static let setAsideSetting: String = "set aside"
-
-    var hasRowsSetAside: Bool {
-        get throws(TablesError) { try connection.setting(Self.setAsideSetting) != .null }
-    }
-
     /// Tells the process that collects a restored row that these values of its counters are not increments.
     func noteRestoration(of counters: [Int: Int64], at key: [SQLValue], in table: Table) throws(TablesError) {
         for (column, value) in counters.sorted(by: { $0.key < $1.key }) {
@@ -147,8 +144,7 @@ extension DatabaseFile {
     func lockJournal(creates: Bool) throws(TablesError) {
         let database = sidecar.database
         guard !database.isEmpty else { return }
-        let isFormer = Sidecar.inode(of: database + Journal.formerSuffix) != 0
-        let path = database + (isFormer ? Journal.formerSuffix : Journal.suffix)
+        let path = database + Journal.suffix
         let inode = Sidecar.inode(of: path)
         if journal?.inode != inode { journal = nil }
         if inode == 0 {
@@ -221,12 +217,6 @@ extension DatabaseFile {
     /// Ends the attempt if this many more rows would exceed its limit.
     func expectRows(_ count: Int) throws(TablesError) {
         if let limit = transaction.rowLimit, transaction.rowCount + count > limit { throw interruption(for: .rehearse) }
-    }
-
-    /// Like ``expectRows(_:)``, for rows that are listed in `mesh_state`.
-    func expectSettings(startingWith prefix: String) throws(TablesError) {
-        guard let limit = transaction.rowLimit else { return }
-        try expectRows(try connection.countSettings(startingWith: prefix, upTo: limit + 1))
     }
 
 }

@@ -25,7 +25,7 @@ final class Journal {
         self.connection = try Connection(path)
         self.inode = Sidecar.inode(of: path)
         // Its rollback journal is then not created and deleted for every capture.
-        if path.hasSuffix(Self.suffix) { try connection.run("PRAGMA journal_mode = TRUNCATE") }
+        try connection.run("PRAGMA journal_mode = TRUNCATE")
         guard try !connection.hasRows("SELECT 1 FROM sqlite_schema WHERE name = 'mesh_rows_aliases'") else { return }
         try connection.run("BEGIN IMMEDIATE; \(Bookkeeping.overlaidTables) COMMIT")
     }
@@ -40,11 +40,6 @@ final class Journal {
     func lock() throws(TablesError) {
         guard connection.isIdle else { return }
         try connection.run("BEGIN IMMEDIATE")
-        try reload()
-    }
-
-    /// Reads the journal's state, which undoes ``clear()``.
-    func reload() throws(TablesError) {
         (lastNote, wasCleared) = (try connection.setting("note").integer ?? 0, false)
     }
 
@@ -102,7 +97,7 @@ final class Journal {
             try body(.logEntry(row))
             try body(.progress(Array(row.prefix(2))))
         }
-        for prefix in ["orphans ", "waiting ", "unshown "] {
+        for prefix in ["orphans ", "unshown "] {
             for row in try connection.settings(startingWith: prefix) { try body(.setting(row)) }
         }
     }

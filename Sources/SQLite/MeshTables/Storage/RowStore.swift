@@ -21,17 +21,11 @@ final class RowStore: DatabasePart, UsesBatchLog {
         if changedByReference.updateValue(row, forKey: row.reference) == nil { changedRows.append(row) }
     }
 
-    /// Returns the changed rows that meet a condition, which no longer count as changed.
-    func takeChangedRows(where condition: (Row) -> Bool) -> [Row] {
-        let taken = changedRows.filter(condition)
-        if taken.count == changedRows.count {
-            (changedRows, changedByReference) = ([], [:])
-        } else if !taken.isEmpty {
-            changedRows.removeAll(where: condition)
-            for row in taken { changedByReference[row.reference] = nil }
-        }
-        invariant(changedRows.count == changedByReference.count, "each changed row is listed once")
-        return taken
+    /// Returns the changed rows, which no longer count as changed.
+    @discardableResult
+    func takeChangedRows() -> [Row] {
+        changedByReference = [:]
+        return exchange(&changedRows, with: [])
     }
 
     private static let selectByID: String = "SELECT k, alias, state FROM mesh_rows WHERE t = ?1 AND k = ?2"
@@ -69,12 +63,6 @@ final class RowStore: DatabasePart, UsesBatchLog {
             weight += Pace.weight(ofRowWith: Int(found.integer(3)))
         }
         return rows
-    }
-
-    /// Returns the rows with some identities, in the order of those.
-    func rows(_ ids: Set<EncodedKey>, of table: Table) throws(TablesError) -> [Row] {
-        try file.expectRows(ids.count)
-        return try ids.sorted().map { id throws(TablesError) in try row(id, of: table) }
     }
 
     /// Returns the version of a row that takes precedence over the file's, if any.
@@ -116,7 +104,8 @@ final class RowStore: DatabasePart, UsesBatchLog {
         throws(TablesError)
     {
         if let ids {
-            for row in try rows(ids, of: table) { try body(row) }
+            try file.expectRows(ids.count)
+            for id in ids.sorted() { try body(try row(id, of: table)) }
             return
         }
         let query = "SELECT k, alias, state FROM mesh_rows WHERE t = ?"
@@ -134,7 +123,6 @@ final class RowStore: DatabasePart, UsesBatchLog {
     func save(_ row: Row) throws(TablesError) {
         let isShown = row.shownKey != nil
         try file.countRow()
-        try listIfWaiting(row)
         let deleted = isShown || row.state.isAlive ? .null : SQLValue(unsigned: transaction.latest.rawValue)
         try file.bookkeeping.run(Bookkeeping.saveRow, [row.table.sqlID, row.id.value, row.alias, deleted, row.encoded])
     }
@@ -192,7 +180,7 @@ final class RowStore: DatabasePart, UsesBatchLog {
     func allRows(of table: Table) throws(TablesError) -> [Row] {
         // The caller may move their entries to where the fills would not find them.
         try sendFillsAtOnce(of: table)
-        for row in takeChangedRows(where: { $0.table === table }) { try save(row) }
+        for row in changedRows where row.table === table { try save(row) }
         var rows: [Row] = []
         try forEachRow(of: table) { rows.append($0) }
         return rows
@@ -237,45 +225,5 @@ extension RowStore {
     /// Sends the fills of a table within this transaction.
     func sendFillsAtOnce(of table: Table) throws(TablesError) {
         while !table.fills.isEmpty { try sendFills(of: table, limit: file.pace.rowCount) }
-    }
-}
-
-/// Listing the rows with a value for a column that only peers have, so that adding it here need not read all rows.
-extension RowStore {
-    private func waitingPrefix(of table: Table) -> String { "waiting \(table.id) " }
-
-    /// Starts to list the rows that have a value for a column which a peer has added.
-    func listWaitingRows(for column: Int, of table: Table) throws(TablesError) {
-        if table.wasCaptured { try connection.set(waitingPrefix(of: table) + "column \(column)", to: 1) }
-    }
-
-    private func listIfWaiting(_ row: Row) throws(TablesError) {
-        let table = row.table
-        guard table.wasCaptured else { return }
-        for entry in row.state.entries
-        where entry.column != Entry.wholeRow && table.columns[entry.column].presence == .awaited {
-            guard entry.value != .null || entry.rank > .declaredDefault else { continue }
-            let list = waitingPrefix(of: table) + "column \(entry.column)"
-            guard try file.setting(list) == 1 else { continue }
-            if entry.rank < .backfill, entry.value != .null, entry.provenance.seen > .zero, try isLong(table) {
-                // A migration has given this value to most rows, so a list would save nothing.
-                try file.set(list, to: 0)
-            } else {
-                try file.set(waitingPrefix(of: table) + "row \([row.id.value].digest)", to: row.id.value)
-            }
-        }
-    }
-
-    /// Returns the rows that may have a value for a column, or `nil` if any may.
-    func waitingRows(for column: Int, of table: Table) throws(TablesError) -> [EncodedKey]? {
-        guard try connection.setting(waitingPrefix(of: table) + "column \(column)") == 1 else { return nil }
-        try file.expectSettings(startingWith: waitingPrefix(of: table))
-        return try connection.settings(startingWith: waitingPrefix(of: table) + "row ").map { EncodedKey($0[1]) }
-    }
-
-    func forgetWaitingRows(of table: Table) throws(TablesError) {
-        guard !table.columns.contains(where: { $0.presence == .awaited }) else { return }
-        try file.expectSettings(startingWith: waitingPrefix(of: table))
-        try connection.removeSettings(startingWith: waitingPrefix(of: table))
     }
 }

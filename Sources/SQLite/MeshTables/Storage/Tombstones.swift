@@ -104,7 +104,7 @@ extension Tombstones {
     /// The hashes of the writes by which late children refer to their parents.
     var lateChildren: Set<UInt64> {
         get throws(TablesError) {
-            let names = try connection.strings("SELECT name FROM mesh_state WHERE name GLOB '\(Self.lateChildPrefix)*'")
+            let names = try connection.settings(startingWith: Self.lateChildPrefix).compactMap { $0[0].string }
             return Set(names.compactMap { UInt64($0.dropFirst(Self.lateChildPrefix.count)) })
         }
     }

@@ -28,8 +28,8 @@ final class Transaction {
 
     /// The writes for which an application's trigger rolled back an earlier attempt at this transaction.
     var rollbacks: [(table: String, values: [SQLValue])] = []
-    /// By table ID: the IDs of the columns that a migration has just added.
-    var newColumns: [Int64: Set<Int>] = [:]
+    /// By table ID: what a migration has just done.
+    var migrations: [Int64: Migration] = [:]
 
     /// What the sidecar held before the file took a new author ID, which the next attempt needs again.
     var formerSidecar: Sidecar.Content?

@@ -1,5 +1,4 @@
 import CSQLite
-import Glibc
 import MeshCore
 
 /// The transactions in which all requests run.
@@ -78,12 +77,4 @@ final class Transactions: DatabasePart, UsesCatalog, UsesRunner, UsesLongMerge {
         if hasWork { try withTransaction(whilePaused: true) {} }
     }
 
-    /// Replaces the journal of an earlier release, which only the process that defers the bookkeeping may do.
-    func renameFormerJournal() throws(TablesError) {
-        let former = file.sidecar.database + Journal.formerSuffix
-        guard Sidecar.inode(of: former) != 0 else { return }
-        try withTransaction(whilePaused: true) {}
-        // The locks of this transaction keep other processes from filling it again.
-        try withTransaction(whilePaused: true) { _ = unsafe unlink(former) }
-    }
 }

@@ -38,9 +38,9 @@ struct GeneratedSyncTests {
         let campaign = try runCampaign(defaultCount: Self.defaultRunCount)
         let count = campaign.seeds.count
         guard count >= 1_000 || campaign.seeds == 1..<(1 + Self.defaultRunCount) else { return }
-        // Few scenarios need a repair, park a parent or pause a table; the examples and shrunk scenarios have some.
+        // Few scenarios need a repair; the examples have some.
         let expected = SyncRun.Mark.allCases.filter {
-            $0 != .rowsResent && (count >= 1_000 || ![.childParked, .paused].contains($0))
+            $0 != .rowsResent
         }
         #expect(expected.filter { !campaign.marks.contains($0) } == [], "no run reached these events")
     }
@@ -58,13 +58,13 @@ struct GeneratedSyncTests {
     }
 
     @Test func `The first seeds cover the grammar of tables, indexes, triggers and migrations`() {
-        let scenarios = (1...100).map { SyncGenerator(seed: $0).scenario }
+        let scenarios = (1...100).map { SyncGenerator(seed: $0, isUnsafe: true).scenario }
         let text = Data(scenarios.flatMap { $0.schema + $0.migrations.flatMap { $0.statements } }.joined().utf8)
         var phrases = ["STRICT", "WITHOUT ROWID", "AUTOINCREMENT", "KEY DESC", "COLLATE NOCASE", "COLLATE RTRIM"]
         phrases += ["CHECK", "UNIQUE (", "STORED", "VIRTUAL", "DEFAULT pending", "FOREIGN KEY", "INITIALLY DEFERRED"]
         phrases += ["UNIQUE INDEX", "(lower(", "RAISE(", "ADD COLUMN", "DROP COLUMN", "RENAME COLUMN", "RENAME TO t"]
         phrases += ["RENAME TO old_table", "new_table", "DROP TABLE t", "DROP INDEX", "DROP TRIGGER"]
-        phrases += ["IF NOT EXISTS", "TABLE main.", "-- ", "/* ", "CONSTRAINT", "UPDATE OF", "FOR EACH ROW"]
+        phrases += ["IF NOT EXISTS", "TABLE main.", "-- ", "/* ", "CONSTRAINT", "UPDATE OF"]
         phrases += SyncGenerator.resolutions.map { "ON CONFLICT \($0)" }
         phrases += ["CASCADE", "RESTRICT", "NO ACTION", "SET NULL", "SET DEFAULT"].map { "ON DELETE \($0)" }
         #expect(phrases.filter { text.range(of: Data($0.utf8)) == nil } == [])
@@ -108,7 +108,7 @@ struct GeneratedSyncTests {
         Damage(sql: "INSERT INTO local_audit VALUES (1, 'DELETE')", property: .triggerCount, hasSingleWriter: true),
         Damage(sql: "UPDATE parent SET size = 2", property: .repair),
         Damage(sql: "INSERT INTO mesh_lost_values (conflict) VALUES (1)", property: .lostValues),
-        Damage(sql: "DELETE FROM label", property: .parking),
+        Damage(sql: "INSERT INTO mesh_parked SELECT t, k, 'planted' FROM mesh_rows", property: .parking),
         Damage(sql: "CREATE TABLE t (a PRIMARY KEY, b REFERENCES t); INSERT INTO t VALUES (1, 2)", property: .orphans),
         Damage(sql: "UPDATE child SET parent_id = 9", property: .foreignKeyAction),
         Damage(sql: "INSERT INTO mesh_waiting VALUES (99, 5, 4, 'a batch', x'')", property: .termination),
@@ -122,25 +122,20 @@ struct GeneratedSyncTests {
         var scenario = SyncScenario(hasSingleWriter: damage.hasSingleWriter, enforcesForeignKeys: true)
         scenario.comparesTriggerCounts = damage.hasSingleWriter
         scenario.schema = [
-            "CREATE TABLE parent (id INTEGER PRIMARY KEY, marker, note, size DEFAULT 1 CHECK (size < 5))",
-            "CREATE TABLE child (name PRIMARY KEY, parent_id REFERENCES parent ON DELETE CASCADE, witness, total INT)",
-            "CREATE TABLE label (name TEXT PRIMARY KEY, code UNIQUE)",
+            "CREATE TABLE parent (id INT PRIMARY KEY NOT NULL, marker, note, size DEFAULT 1 CHECK (size < 5))",
+            "CREATE TABLE child (name PRIMARY KEY NOT NULL, parent_id REFERENCES parent ON DELETE CASCADE, witness, total INT)",
             "CREATE TABLE local_audit (source, operation)",
         ]
         scenario.ids = [
             "parent": 1, "id": 2, "marker": 3, "note": 4, "child": 5, "parent_id": 6, "witness": 7, "total": 8,
-            "label": 9,
         ]
         scenario.links = [SyncScenario.Link(child: 5, reference: 6, witness: 7, parent: 1, key: 2, marker: 3)]
         (scenario.rules, scenario.tally) = ([8: .counter], 8)
         scenario.steps = [
-            "INSERT INTO parent (marker, note) VALUES (7000001, 7000002), (7000003, NULL)",
+            "INSERT INTO parent (id, marker, note) VALUES (1, 7000001, 7000002), (2, 7000003, NULL)",
             "INSERT INTO child VALUES ('c', 1, -7000001, 1)",
             "UPDATE parent SET note = 7000004 WHERE id = 1; UPDATE child SET total = total + 4",
         ].map { .write(replica: 0, SyncScenario.Transaction(statements: [$0])) }
-        scenario.steps += (damage.property == .parking ? [0, 1] : [0]).map {
-            .write(replica: $0, SyncScenario.Transaction(statements: ["INSERT INTO label VALUES ('l\($0)', 1)"]))
-        }
         let outcome = SyncRun.run(scenario, in: folder) { run in
             for index in damage.replicas {
                 let application = try run.replicas[index].application()

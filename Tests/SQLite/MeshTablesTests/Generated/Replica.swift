@@ -17,12 +17,11 @@ final class Replica {
     private var shared: Set<Int> = []
     /// Whether the library has yet to see a migration.
     var hasUnseenMigration: Bool = false
-    /// How often such migrations have renamed a table, which every rebuild also does.
-    var unseenRenameCount: Int = 0
     /// Whether the file is a backup with uncollected changes that the library has not opened yet.
     var hasInheritedChanges: Bool = false
     /// Whether the file was restored together with its sidecar, which only a peer can reveal, and has not synced since.
     var isRolledBack: Bool = false
+    private(set) var wasPaused: Bool = false
     private var connection: ExternalWriter?
     private var cache: ContentsCache = ContentsCache()
     private let scenario: SyncScenario
@@ -67,10 +66,13 @@ final class Replica {
     ///
     /// Opening it shares the tables, as starting `mesh attach` does.
     func database() throws -> SharedDatabase {
-        (hasUnseenMigration, unseenRenameCount, hasInheritedChanges) = (false, 0, false)
-        if let attached { return attached }
+        (hasUnseenMigration, hasInheritedChanges) = (false, false)
+        if let attached {
+            try answerPause(of: attached)
+            return attached
+        }
         _ = try application()
-        let database = try SharedDatabase(path, clock: clock) { [clock] in
+        let database = try SharedDatabase(recovered: path, clock: clock) { [clock] in
             // The clock never repeats a time, so each opening gets other numbers, and a run replays.
             Random(seed: UInt64(clock().nanoseconds)).bits(1)
         }
@@ -94,6 +96,7 @@ final class Replica {
     /// Shares the tables that are new or no longer in ``unshared``, or all of them `again`.
     func shareTables(again: Bool = false) throws {
         guard let attached else { return }
+        try answerPause(of: attached, mayLackTables: true)
         shared = again ? [] : shared.subtracting(unshared)
         var tables: [SharedTable] = []
         for (id, contents) in try contents().sorted(by: { $0.key < $1.key }) where !unshared.contains(id) {
@@ -110,6 +113,29 @@ final class Replica {
             tables.append(table)
         }
         if !tables.isEmpty { try attached.share(tables) }
+        try answerPause(of: attached, mayLackTables: true)
+    }
+
+    /// Does what an operator does who has meant each migration.
+    ///
+    /// - Parameter mayLackTables: Whether a new table, to which others may refer, has yet to be shared.
+    private func answerPause(of database: SharedDatabase, mayLackTables: Bool = false) throws {
+        guard connection?.isInTransaction != true else { return }
+        for _ in 0..<8 {
+            guard let reason = try database.pauseReason else { return }
+            wasPaused = true
+            if let range = reason.range(of: "or run --unshare ") {
+                try database.unshare(String(reason[range.upperBound...].prefix { $0 != "\n" }))
+            } else if reason.contains("--resume local") {
+                // This throws if there is another reason, which the next round answers.
+                try? database.resume(keeping: .local)
+            } else if reason.contains("add that to --tables") {
+                return mayLackTables ? () : try shareTables(again: true)
+            } else {
+                break
+            }
+        }
+        throw SyncFailure(.termination, "\(name) is paused: \(try database.pauseReason ?? "")")
     }
 
     func detach() { attached = nil }

@@ -24,11 +24,9 @@ struct SchemaModel {
 
     /// Which values a column gets.
     enum Role: Equatable {
-        /// An `INTEGER PRIMARY KEY` that SQLite always chooses.
-        case assignedKey
-        /// An `INTEGER PRIMARY KEY` that statements usually provide.
+        /// An integer key from a small set of values.
         case integerKey
-        /// An integer key that SQLite chose before a rebuild, and that statements provide since.
+        /// An integer key that no other insertion uses.
         case givenKey
         /// A key that no other insertion uses.
         case uniqueKey
@@ -86,8 +84,6 @@ struct SchemaModel {
         let table: Int
         /// The text after `CREATE`.
         let definition: Clause
-        /// The expressions that a unique index covers.
-        var uniqueTerms: ((Names) -> String)?
 
         var name: String { "\(kind.lowercased())_\(definition.id)" }
     }

@@ -12,8 +12,8 @@ extension SyncGenerator {
             choices += [{ self.addColumn(position) }, { self.addColumn(position) }, { self.dropColumn(position) }]
             choices += [{ self.dropColumn(position) }, { self.dropTable(position) }, { self.dropObject() }]
             if has(.foreignKeys) { choices.append { self.addReference(position) } }
-            if has(.indexes) { choices.append { self.add(self.index(on: table), to: table) } }
-            if has(.triggers) { choices.append { self.add(self.trigger(on: table), to: table) } }
+            if has(.indexes) { choices.append { self.add(self.index(on: table)) } }
+            if has(.triggers) { choices.append { self.add(self.trigger(on: table)) } }
         }
         if has(.renames) { choices += [{ self.rename(table) }, { self.renameColumn(of: table) }] }
         if has(.rebuilds) { choices += Array(repeating: { self.redefine(position) }, count: 3) }
@@ -66,7 +66,8 @@ extension SyncGenerator {
     private func addReference(_ position: Int) -> Migration {
         let old = model.tables[position]
         var table = old
-        addForeignKey(to: &table, parent: pick(model.tables.filter { !$0.isTally }), isKey: false)
+        let parent = pick(model.tables.filter { !$0.isTally })
+        if isUnsafe || parent.key.count == 1 { addForeignKey(to: &table, parent: parent, isKey: false) }
         model.tables[position] = table
         let added = table.columns.dropFirst(old.columns.count).filter(keeps)
         let name = model.names[table.id]
@@ -106,13 +107,9 @@ extension SyncGenerator {
         return Migration(statements: keeps(column) ? [statement] : [])
     }
 
-    private func add(_ objects: [Object], to table: Table) -> Migration {
+    private func add(_ objects: [Object]) -> Migration {
         model.objects += objects
-        let (name, key) = (model.names[table.id], model.names.list(table.key))
-        let cleanup = objects.compactMap { $0.uniqueTerms }.map {
-            "DELETE FROM \(name) WHERE (\(key)) NOT IN (SELECT \(key) FROM \(name) GROUP BY \($0(model.names)))"
-        }
-        return Migration(statements: create(objects), cleanup: cleanup)
+        return Migration(statements: create(objects))
     }
 
     private func dropObject() -> Migration {
@@ -133,11 +130,7 @@ extension SyncGenerator {
         var filled: [(column: Int, value: String)] = []
         let index = number(below: table.columns.count)
         let isValue = [.tracked, .small].contains(table.columns[index].role)
-        if let key = table.columns.firstIndex(where: { $0.role == .smallKey }), !table.isStrict,
-            features.contains(.typeChanges), extraChance(50)
-        {
-            table.columns[key].type = table.columns[key].type == "TEXT" ? "INT" : "TEXT"
-        } else if isValue, !table.isStrict, has(.typeChanges) {
+        if isValue, !table.isStrict, has(.typeChanges) {
             table.columns[index].type = type(in: table)
         } else if !table.isTally, chance(40) {
             // As Django adds a field with a default: the rows get a constant, and the column has no default.
@@ -147,13 +140,13 @@ extension SyncGenerator {
             table.columns.append(column)
         } else if isValue, chance(50) {
             table.columns[index].clauses.removeAll { $0.isIndexed }
-        } else if table.columns(.assignedKey, .integerKey).isEmpty, chance(40) {
+        } else if chance(40) {
             table.isWithoutRowid.toggle()
         } else if chance(70) {
             table.columns.append(table.columns.remove(at: index))
         }
         model.tables[position] = table
-        // Another type can make unique values equal.
+        // Another type can make a value violate its constraint.
         let cleanup = ["DELETE FROM \(model.names[table.id])"]
         return Migration(statements: rebuild(table, filling: filled), cleanup: cleanup, fillsColumn: !filled.isEmpty)
     }

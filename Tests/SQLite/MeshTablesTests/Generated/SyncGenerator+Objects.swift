@@ -18,22 +18,20 @@ extension SyncGenerator {
         let candidates = table.columns(.small, .tracked, .reference).map { $0.id }
         guard let one = pickIfAny(table.columns(.small))?.id ?? pickIfAny(candidates) else { return [] }
         let other = pick(candidates)
-        let (id, tableID, isUnique) = (part(.definition), table.id, chance(70))
+        let (id, tableID, isUnique) = (part(.definition), table.id, chance(70) && isUnsafe)
         var terms = indexTerms(one == other || chance(60) ? [one] : [one, other])
-        var grouping = { (names: SchemaModel.Names) in "lower(trim(\(names[one])))" }
         if chance(35) {
             // SQLite 3.40 corrupts an index on `lower` when a blob is bound in a UTF-16 database.
             let isUTF16 = scenario.schema.first?.hasPrefix("PRAGMA encoding") == true
             let function = pick([isUTF16 ? "hex" : "lower", "length", "typeof"])
             terms = { "\(function)(\($0[one]))" }
-            grouping = terms
         }
         let condition = chance(35) ? pick(["IS NOT NULL", "> 1", "IS NOT 2"]) : nil
         let definition = Clause(id: id, uses: [tableID, one, other]) { [terms] names in
             let filter = condition.map { " WHERE \(names[other]) \($0)" } ?? ""
             return "\(isUnique ? "UNIQUE " : "")INDEX index_\(id) ON \(names[tableID]) (\(terms(names)))\(filter)"
         }
-        return [Object(kind: "INDEX", table: tableID, definition: definition, uniqueTerms: isUnique ? grouping : nil)]
+        return [Object(kind: "INDEX", table: tableID, definition: definition)]
     }
 
     /// A trigger that counts its runs in a table that is not shared.
@@ -45,7 +43,9 @@ extension SyncGenerator {
     }
 
     /// A trigger of a kind that applications use; none if the tables lack the columns for it.
-    func trigger(on table: Table) -> [Object] {
+    ///
+    /// - Parameter isTemporary: Whether no review sees it, so that it may write any rows.
+    func trigger(on table: Table, isTemporary: Bool = false) -> [Object] {
         if has(.raisingTriggers, 50), let column = pickIfAny(table.columns(.small))?.id {
             let operation = pick(Self.operations)
             let event = "\(pick(["BEFORE", "BEFORE", "AFTER"])) \(operation)"
@@ -58,8 +58,9 @@ extension SyncGenerator {
             ]
         }
         if !scenario.comparesTriggerCounts, chance(20) { return [auditTrigger(table, pick(Self.operations))] }
-        let target = chance(65) ? table : pick(model.tables)
-        if chance(25) { return rowTrigger(on: table, writing: pick(model.tables)) }
+        let isFree = isUnsafe || isTemporary
+        let target = chance(65) || !isFree ? table : pick(model.tables)
+        if chance(25), isFree { return rowTrigger(on: table, writing: pick(model.tables)) }
         guard let revision = target.columns(.revision).first?.id else { return [] }
         let (targetID, key) = (target.id, target.key)
         let isOwnRow = targetID == table.id
@@ -74,16 +75,9 @@ extension SyncGenerator {
         ]
     }
 
-    /// A trigger that inserts or deletes rows of a shared table.
+    /// A trigger that deletes rows of a shared table.
     private func rowTrigger(on table: Table, writing target: Table) -> [Object] {
         let (event, id) = ("AFTER \(pick(Self.operations))", target.id)
-        if !target.columns(.assignedKey).isEmpty, let column = pickIfAny(target.columns(.tracked))?.id {
-            return [
-                trigger(table, event, uses: [id, column]) {
-                    "FOR EACH ROW BEGIN INSERT INTO \($0[id]) (\($0[column])) VALUES (1); END"
-                }
-            ]
-        }
         guard let column = pickIfAny(target.columns(.small))?.id else { return [] }
         return [
             trigger(table, event, uses: [id, column]) { "BEGIN DELETE FROM \($0[id]) WHERE \($0[column]) = 1; END" }

@@ -15,7 +15,9 @@ extension SyncGenerator {
                 let statements = kept([keyUpdate(of: table)])
                 transaction.statements += statements
                 transaction.changesKeys = transaction.changesKeys || !statements.isEmpty
-            } else if !scenario.comparesTriggerCounts, has(.triggers, 4), let trigger = trigger(on: table).first {
+            } else if !scenario.comparesTriggerCounts, has(.triggers, 4),
+                let trigger = trigger(on: table, isTemporary: true).first
+            {
                 // A temporary trigger fires before all triggers of the database.
                 let creation = create([trigger]).map { "CREATE TEMP" + $0.dropFirst("CREATE".count) }
                 transaction.statements += creation + kept([statement(on: table)]) + drop([trigger])
@@ -52,9 +54,10 @@ extension SyncGenerator {
         var values: [Assignment] = []
         for column in table.columns {
             switch column.role {
-            case .assignedKey, .generated, .revision, .reference, .witness, .tally: break
-            case .givenKey, .uniqueKey, .smallKey, .marker: values.append((column.id, value(for: column, in: table)))
-            case .integerKey, .tracked, .small, .counter, .set, .merged:
+            case .generated, .revision, .reference, .witness, .tally: break
+            case .givenKey, .integerKey, .uniqueKey, .smallKey, .marker:
+                values.append((column.id, value(for: column, in: table)))
+            case .tracked, .small, .counter, .set, .merged:
                 if chance(80) { values.append((column.id, value(for: column, in: table))) }
             }
         }
@@ -72,11 +75,13 @@ extension SyncGenerator {
         let name = model.names[key.id]
         // The new key may compare equal to the old one.
         let isRespelled = key.role != .integerKey && !table.isStrict && chance(30)
-        let value = isRespelled ? pick(["upper(\(name))", "\(name) * 1.0"]) : value(for: key, in: table)
+        let value =
+            isRespelled
+            ? pick(["upper(\(name))", scenario.hasSingleWriter ? "\(name) * 1.0" : name]) : value(for: key, in: table)
         return "UPDATE\(resolution()) \(model.names[table.id]) SET \(name) = \(value) WHERE \(anyRow(of: table))"
     }
 
-    /// Statements that make two rows exchange the values of a column, even if it is unique.
+    /// Statements that make two rows exchange the values of a column.
     private func swap(in table: Table) -> String {
         guard let column = pickIfAny(table.columns(.small)) else { return insertion(into: table) }
         let name = model.names[column.id]
@@ -137,7 +142,6 @@ extension SyncGenerator {
     private func value(for column: Column, in table: Table) -> String {
         switch column.role {
         case .integerKey: return "\(pick([-1, 0, 1, 2, 3, 4, 1 << 40]))"
-        // The gaps leave room for renumbered rows.
         case .givenKey: return "\(uniqueValue() % 1000 * 100)"
         case .uniqueKey: return "'k\(uniqueValue() % 1000)'"
         case .marker: return "\(uniqueValue())"
@@ -163,7 +167,9 @@ extension SyncGenerator {
         let number = number(below: 4)
         if !table.isStrict, chance(55) { return "\(number)" }
         let text = pick(["'\(number)'", "'a'", "'A'", "'a '", "'b'"])
-        return literal(["\(number)", "\(number).0", text, "x'3\(number)'"], for: column, in: table)
+        // Two writers that spell one key as 1 and 1.0 park each other's row.
+        let real = column.role == .smallKey && !scenario.hasSingleWriter ? "\(number).5" : "\(number).0"
+        return literal(["\(number)", real, text, "x'3\(number)'"], for: column, in: table)
     }
 
     /// Chooses among an integer, a real, a text and a blob, according to what the column accepts.

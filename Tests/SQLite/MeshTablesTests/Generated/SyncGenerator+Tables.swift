@@ -91,7 +91,7 @@ extension SyncGenerator {
             column.clauses.append(clause("NOT NULL\(conflictClause())"))
         }
         guard column.role == .small, !isAdded else { return column }
-        if has(.constraints, 50) { column.clauses.append(clause("UNIQUE\(conflictClause())", isIndexed: true)) }
+        if hasUnsafe(.constraints, 50) { column.clauses.append(clause("UNIQUE\(conflictClause())", isIndexed: true)) }
         if has(.constraints, 20) { column.clauses.append(Clause(id: part(.clause)) { "CHECK (\($0[id]) IS NOT 3)" }) }
         return column
     }
@@ -113,7 +113,7 @@ extension SyncGenerator {
         let keyword = pick(["AS", "GENERATED ALWAYS AS"])
         let storage = pick(isAdded ? ["", " VIRTUAL"] : ["", " VIRTUAL", " STORED", " STORED"])
         column.required = Clause(id: column.id, uses: [source]) { "\(keyword) (\(function)(\($0[source])))\(storage)" }
-        if !isAdded, function != "typeof", has(.constraints, 20) {
+        if !isAdded, function != "typeof", hasUnsafe(.constraints, 20) {
             column.clauses = [clause("UNIQUE", isIndexed: true)]
         }
         return column
@@ -126,7 +126,7 @@ extension SyncGenerator {
         if role == .counter {
             scenario.rules[id] = .counter
             column.required = Clause(id: id) { _ in "NOT NULL DEFAULT 0" }
-            if has(.constraints, 40) { column.clauses = [Clause(id: part(.clause)) { "CHECK (\($0[id]) >= 0)" }] }
+            if hasUnsafe(.constraints, 40) { column.clauses = [Clause(id: part(.clause)) { "CHECK (\($0[id]) >= 0)" }] }
         } else if role == .set {
             scenario.rules[id] = .set
             column.required = Clause(id: id) { _ in "DEFAULT '[]'" }
@@ -145,7 +145,7 @@ extension SyncGenerator {
         table.isStrict = chance(20)
         table.prefix = pick(["", "", "", "IF NOT EXISTS ", "main."])
         addKey(to: &table)
-        if has(.foreignKeys, 20) {
+        if hasUnsafe(.foreignKeys, 20) {
             var code = column(.uniqueKey, type: "TEXT", isOptional: false)
             code.required = Clause(id: code.id) { _ in "UNIQUE" }
             table.columns.append(code)
@@ -153,7 +153,7 @@ extension SyncGenerator {
         }
         for _ in 0..<2 where has(.foreignKeys, 50) {
             let parent = pick(model.tables.filter { !$0.isTally } + [table])
-            addForeignKey(to: &table, parent: parent, isKey: false)
+            if isUnsafe || parent.key.count == 1 { addForeignKey(to: &table, parent: parent, isKey: false) }
         }
         table.columns.append(column(.tracked, type: type(in: table)))
         for _ in 0...number(below: 4) {
@@ -163,9 +163,10 @@ extension SyncGenerator {
         if has(.triggers, 70) {
             var revision = column(.revision, type: "INTEGER")
             revision.clauses = [clause("DEFAULT 0")]
+            if !isUnsafe { scenario.rules[revision.id] = .counter }
             table.columns.append(revision)
         }
-        if has(.constraints, 60) { table.constraints += tableConstraint(in: table) }
+        if hasUnsafe(.constraints, 60) { table.constraints += tableConstraint(in: table) }
         return table
     }
 
@@ -173,7 +174,7 @@ extension SyncGenerator {
         var table = Table(id: part(.definition))
         name(table.id, prefix: "t")
         var key = column(.uniqueKey, type: "TEXT", isOptional: false)
-        key.required = Clause(id: key.id) { _ in "PRIMARY KEY" }
+        key.required = Clause(id: key.id) { _ in "NOT NULL PRIMARY KEY" }
         let tally = column(.tally, type: "INTEGER", isOptional: false)
         scenario.rules[tally.id] = .counter
         scenario.tally = tally.id
@@ -185,17 +186,20 @@ extension SyncGenerator {
     private func addKey(to table: inout Table) {
         let parents = model.tables.filter { !$0.isTally }
         if has(.integerKeys, 60) {
-            var key = column(chance(60) ? .assignedKey : .integerKey, type: "INTEGER", isOptional: false)
+            var key = column(
+                chance(60) ? .givenKey : .integerKey, type: isUnsafe ? "INTEGER" : "INT", isOptional: false)
             let id = key.id
-            let text = "PRIMARY KEY\(pick(["", "", " ASC"]))\(conflictClause())\(chance(40) ? " AUTOINCREMENT" : "")"
+            let suffix = !isUnsafe ? " NOT NULL" : chance(40) ? " AUTOINCREMENT" : ""
+            let text = "PRIMARY KEY\(pick(["", "", " ASC"]))\(conflictClause())\(suffix)"
             if chance(85) {
                 key.required = Clause(id: id) { _ in text }
             } else {
+                key.required = Clause(id: id) { _ in "NOT NULL" }
                 table.keyClause = Clause(id: id) { "PRIMARY KEY (\($0[id]) DESC)" }
             }
             table.columns = [key]
             table.key = [id]
-            guard key.role == .assignedKey else { return }
+            guard key.role == .givenKey else { return }
             table.columns.append(column(.marker, type: "INTEGER"))
             scenario.markers.insert(table.columns[1].id)
             return
@@ -209,8 +213,8 @@ extension SyncGenerator {
             let isUnique = !isComposite && chance(40)
             var key = column(
                 isUnique ? .uniqueKey : .smallKey, type: isUnique ? "TEXT" : type(in: table), isOptional: false)
-            key.clauses = collationClauses()
-            if chance(50) { key.clauses.append(clause("NOT NULL")) }
+            if isUnsafe { key.clauses = collationClauses() }
+            if !isUnsafe || chance(50) { key.required = Clause(id: key.id) { _ in "NOT NULL" } }
             if key.type == "INTEGER" { key.type = "INT" }
             table.columns.append(key)
             table.key.insert(key.id, at: number(below: table.key.count + 1))
@@ -220,10 +224,11 @@ extension SyncGenerator {
             let text = "PRIMARY KEY\(pick(["", "", " ASC", " DESC"]))\(conflict)"
             // With `DESC`, an `INTEGER PRIMARY KEY` is not an alias of the rowid.
             if table.columns[0].type == "INT", text.contains("DESC") { table.columns[0].type = "INTEGER" }
-            table.columns[0].required = Clause(id: table.key[0]) { _ in text }
+            let prefix = table.columns[0].required == nil ? "" : "NOT NULL "
+            table.columns[0].required = Clause(id: table.key[0]) { _ in prefix + text }
         } else {
             // A foreign key needs the parent's index to have the collations of its columns.
-            let terms = indexTerms(table.key, mayCollate: !has(.foreignKeys))
+            let terms = indexTerms(table.key, mayCollate: !has(.foreignKeys) && isUnsafe)
             let prefix = chance(30) ? "CONSTRAINT \"the key\" " : ""
             table.keyClause = Clause(id: table.key[0]) { "\(prefix)PRIMARY KEY (\(terms($0)))\(conflict)" }
         }

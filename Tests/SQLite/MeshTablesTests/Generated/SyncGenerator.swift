@@ -16,6 +16,8 @@ final class SyncGenerator {
     /// The kinds of parts, in the order in which shrinking tries them.
     enum PartKind: CaseIterable { case step, definition, statement, column, clause }
 
+    /// Whether the schema may have what several writers refuse; such a scenario is only good for its schema.
+    let isUnsafe: Bool
     private let random: Random
     private var choiceCount: UInt64 = 0
     private let omitted: Set<Int>
@@ -29,7 +31,8 @@ final class SyncGenerator {
     /// The foreign keys that only the last migration declares, as the ids of their clauses and tables.
     var undeclared: [(clause: Int, table: Int)] = []
 
-    init(seed: UInt64, omitting omitted: Set<Int> = []) {
+    init(seed: UInt64, omitting omitted: Set<Int> = [], isUnsafe: Bool = false) {
+        self.isUnsafe = isUnsafe
         self.random = Random(seed: seed)
         self.omitted = omitted
         let rare: [Feature] = [.bypasses, .typeChanges, .crashes, .unsharing, .raisingTriggers, .handovers]
@@ -80,6 +83,9 @@ final class SyncGenerator {
     func pickIfAny<Element>(_ elements: [Element]) -> Element? { elements.isEmpty ? nil : pick(elements) }
 
     func has(_ feature: Feature, _ percent: Int = 100) -> Bool { features.contains(feature) && chance(percent) }
+
+    /// Like ``has(_:_:)``, for what several writers refuse.
+    func hasUnsafe(_ feature: Feature, _ percent: Int = 100) -> Bool { has(feature, percent) && isUnsafe }
 
     func uniqueValue() -> Int64 {
         uniqueValueCount += 1
@@ -174,10 +180,6 @@ final class SyncGenerator {
         model = versions[versions.count - 1]
         if features.contains(.rebuilds), !scenario.comparesTriggerCounts, chance(30) {
             scenario.steps += lastRebuildSteps().filter { _ in keeps(part(.step)) }
-        } else if !scenario.hasSingleWriter, chance(50) {
-            scenario.steps += unsharedParentSteps().filter { _ in keeps(part(.step)) }
-        } else if !scenario.hasSingleWriter, chance(60) {
-            scenario.steps += reusedIDSteps().filter { _ in keeps(part(.step)) }
         }
     }
 

@@ -14,20 +14,19 @@ extension SyncRun {
         let expected = try referenceContents() ?? replicas[0].contents()
         for replica in replicas { try compare(replica, with: expected, reference == nil ? .convergence : .reference) }
         if reference != nil { marks.insert(.referenceCompared) }
-        let parked = try parkedRows(at: replicas[0])
         for replica in replicas {
             try checkIntegrity(of: replica)
             try checkOrphans(at: replica)
             try checkWaitingChanges(at: replica, expected)
             try recordConflicts(at: replica)
-            let others = replica.index == 0 ? parked : try parkedRows(at: replica)
-            guard others == parked else { throw SyncFailure(.parking, "a parks \(parked), \(replica.name) \(others)") }
+            let parked = try replica.database().parkedRows
+            guard parked.isEmpty else { throw SyncFailure(.parking, "\(replica.name) parks \(parked)") }
             try checkFalseConflicts(at: replica)
             try checkLostValues(at: replica)
         }
-        if parked.isEmpty { try checkForeignKeyActions() } else { marks.insert(.rowParked) }
+        try checkForeignKeyActions()
         if !scenario.hasSingleWriter {
-            try tracker.check(expected, parked: parked)
+            try tracker.check(expected)
             marks.insert(.writesAccounted)
             if tracker.listedCount > 0 { marks.insert(.conflictListed) }
         }
@@ -74,69 +73,19 @@ extension SyncRun {
         guard orphans.isEmpty else { throw SyncFailure(.orphans, "\(replica.name) wrongly lists \(orphans)") }
     }
 
-    /// Checks that no foreign key with an action has an orphan, in runs where only deletions remove parents.
+    /// Checks that no foreign key has an orphan, in runs where only deletions remove parents.
     private func checkForeignKeyActions() throws {
-        guard scenario.enforcesForeignKeys, marks.contains(.orphanListed), !hasBypassedCapture,
+        guard scenario.enforcesForeignKeys, try !replicas[0].database().orphans.isEmpty, !hasBypassedCapture,
             marks.isDisjoint(with: [.migrated, .restored, .unshared, .keyChanged]),
             !transcript.contains(where: { $0.contains("RAISE(") || $0.contains("FAIL") })
         else { return }
-        let query = """
-            SELECT c."table", f.on_delete, f."to"
-            FROM pragma_foreign_key_check AS c, pragma_foreign_key_list(c."table") AS f
-            WHERE f.id = c.fkid AND f.on_delete IN ('CASCADE', 'SET NULL', 'SET DEFAULT')
-            """
-        // A parent also goes when its unique value loses against a concurrent one, which is no deletion.
-        let orphans = try replicas[0].application().read(query).rows.filter { row in
-            row[2].string.flatMap { scenario.ids[$0] }.map(tracker.contestedColumns.contains) != true
-        }
-        guard let orphan = orphans.first else { return }
-        throw SyncFailure(.foreignKeyAction, "\(orphan[0]) has an orphan despite ON DELETE \(orphan[1])")
-    }
-
-    /// Returns the parked rows, after checking that plain SQLite refuses each of them or finds it an orphan.
-    private func parkedRows(at replica: Replica) throws -> Set<[SQLValue]> {
-        let (parked, application) = (try replica.database().parkedRows, try replica.application())
-        guard !parked.isEmpty else { return [] }
-        application.enableTriggers(false)
-        application.run("BEGIN; PRAGMA defer_foreign_keys = ON")
-        defer {
-            application.run("ROLLBACK")
-            application.enableTriggers(true)
-        }
-        func insert(_ row: [SQLValue], into table: String) -> Bool {
-            let parameters = row.map { _ in "?" }.joined(separator: ", ")
-            return application.query("INSERT OR ABORT INTO \(table.quotedIdentifier) VALUES (\(parameters))", row)
-                != nil
-        }
-        let withheld = parked.filter { $0.reason.hasSuffix(" is parked") }
-        for (table, row, reason) in withheld {
-            let query = "SELECT parent FROM pragma_foreign_key_check WHERE \"table\" = ?"
-            let before = application.query(query, [SQLValue(table)])?.rows.count ?? 0
-            application.run("SAVEPOINT withheld")
-            let parents = insert(row, into: table) ? application.query(query, [SQLValue(table)])?.rows ?? [] : []
-            application.run("ROLLBACK TO withheld")
-            guard parents.count > before, parked.contains(where: { parents.contains([SQLValue($0.table)]) }) else {
-                throw SyncFailure(.parking, "\(replica.name) parks \(table) \(row), which has its parents: \(reason)")
-            }
-            marks.insert(.childParked)
-        }
-        // A row that is only parked with its parent still excludes others.
-        for (table, row, _) in withheld { _ = insert(row, into: table) }
-        for (table, row, reason) in parked where !reason.hasSuffix(" is parked") {
-            guard !insert(row, into: table), application.lastError.contains("constraint failed") else {
-                throw SyncFailure(.parking, "\(replica.name) parks \(table) \(row) for no reason: \(reason)")
-            }
-        }
-        return Set(parked.map { $0.row })
+        throw SyncFailure(.foreignKeyAction, "\(try replicas[0].database().orphans)")
     }
 
     /// Checks that nothing loses while no values are concurrent, as those of old copies and of backfills are.
     private func checkFalseConflicts(at replica: Replica) throws {
         guard reference != nil, scenario.start != .copyBeforeSharing, marks.isDisjoint(with: [.migrated, .restored]),
-            // A table that is not shared cannot say which of the rows with a reused id it refers to.
-            let conflict = try replica.database().conflicts.first(where: {
-                !marks.contains(.unshared) || $0.explanation?.hasPrefix("rows of ") != true
-            })
+            let conflict = try replica.database().conflicts.first
         else { return }
         throw SyncFailure(.falseConflict, "\(replica.name) lists \(conflict)")
     }
@@ -146,16 +95,11 @@ extension SyncRun {
         let conflicts = try replica.database().conflicts
         let query = "SELECT conflict, table_name, row_key, column_name, lost_value FROM mesh_lost_values ORDER BY rowid"
         let rows = Dictionary(grouping: try replica.application().read(query).rows) { $0[0].integer }
-        // A lost reference gets a placeholder when its parent's id is taken, and the table is not written for that.
-        func isPlaceholder(_ value: SQLValue) -> Bool {
-            let number = Double(value.string ?? value.description) ?? 0
-            return (8e15..<9e15).contains(number)
-        }
         let wrong = conflicts.first { conflict in
             guard let cells = rows[conflict.id], cells.count == max(1, conflict.lost.count) else { return true }
             return cells[0][1].string != conflict.table || conflict.key.count == 1 && cells[0][2] != conflict.key[0]
                 || conflict.column != nil && cells[0][3].string != conflict.column
-                || zip(cells, conflict.lost).contains { $0[4] != $1 && !isPlaceholder($0[4]) && !isPlaceholder($1) }
+                || zip(cells, conflict.lost).contains { $0[4] != $1 }
         }
         guard wrong != nil || rows.count != conflicts.count else { return }
         throw SyncFailure(

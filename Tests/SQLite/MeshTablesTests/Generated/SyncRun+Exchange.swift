@@ -17,7 +17,9 @@ extension SyncRun {
             }
         } catch TablesError.forgotten {
             log(target, "-- resync from a snapshot of \(source.name)")
-            try receiver.resync(with: sender.snapshot())
+            do { try receiver.resync(with: sender.snapshot()) } catch TablesError.heldBack {
+                return _ = marks.insert(.held)
+            }
             try recordConflicts(at: target)
             marks.insert(.resynced)
         }
@@ -41,17 +43,25 @@ extension SyncRun {
 
     /// Exchanges changes until no replica lacks any.
     ///
-    /// Applying a batch may create another, as renumbering a row does.
+    /// Applying a batch may create another, as the action of a foreign key does.
     func sync() throws {
         log(nil, "-- sync")
+        var earlier: [SyncProgress] = []
         for _ in 0..<20 {
             let vectors = try replicas.map { try $0.database().progress }
             if vectors.allSatisfy({ $0 == vectors[0] }) { return replicas.forEach { $0.isRolledBack = false } }
+            // Changes are held only while the replicas have different schemas.
+            if vectors == earlier, Set(try replicas.map { try $0.application().version }).count > 1 {
+                return _ = marks.insert(.held)
+            }
+            earlier = vectors
             for source in replicas {
                 for target in replicas where target !== source { try send(from: source, to: target) }
             }
         }
-        throw SyncFailure(.termination, "the replicas still exchange changes after 20 rounds")
+        throw SyncFailure(
+            .termination,
+            "the replicas differ after 20 rounds: \(try replicas.map { try $0.database().blockedReasons })")
     }
 
     /// Brings all replicas to one version of the schema, by default the latest in use, syncs them and checks them.
@@ -70,14 +80,16 @@ extension SyncRun {
             try dropKeptTable(at: replica)
             try sync()
         }
-        if hasBypassedCapture { try repair() }
-        // Peers can only send the lost batches again while their logs have them.
+        // A file that was set back no longer has the batches which peers hold, so no later one depends on them.
+for replica in replicas where marks.contains(.restored) {
+    guard try replica.database().waitingChanges.contains(where: { $0.count > 0 && $0.isForSchema }) else { continue }
+    log(replica, "-- release the held changes")
+    try replica.database().releaseHeldChanges()
+    try sync()
+}
+if hasBypassedCapture { try repair() }
+// Peers can only send the lost batches again while their logs have them.
         if hasForked, marks.contains(.compacted) { try verify() }
-        // A parked row only returns under the write lock, which `mesh attach` takes once the application pauses.
-        for replica in replicas where try scenario.defersBookkeeping && !replica.database().parkedRows.isEmpty {
-            try replica.database().flushBookkeeping()
-            try sync()
-        }
         try beforeChecks(self)
         try checkReplicas()
     }

@@ -3,14 +3,6 @@ import MeshTables
 
 /// Migrating the replicas of a run.
 extension SyncRun {
-    /// A unique index that SQLite refuses with and without sharing, because the cleanup has left duplicates.
-    ///
-    /// The cleanup tells 1 from 1.0, and a trigger may insert rows while it deletes others.
-    struct RefusedIndex: Error {
-        let version: Int
-        /// The start of the statements that create the index.
-        let prefix: String
-    }
 
     /// Runs a replica's migrations up to a version.
     ///
@@ -30,16 +22,7 @@ extension SyncRun {
                 statements = migration.cleanup + migration.statements
                 plain = try application.plainCopy()
                 if let error = try plain.migrate(statements, to: version, isAtomic: true) {
-                    guard error.hasPrefix("UNIQUE constraint failed"),
-                        let statement = statements.first(where: { error.hasSuffix(", in: \($0)") }),
-                        statement.hasPrefix("CREATE UNIQUE INDEX"), let table = statement.firstRange(of: " ON ")
-                    else {
-                        throw SyncFailure(.invalidScenario, error)
-                    }
-                    guard try application.migrate(statements, to: version, isAtomic: true) == error else {
-                        throw SyncFailure(.application, "\(replica.name) does not report: \(error)")
-                    }
-                    throw RefusedIndex(version: version, prefix: String(statement[..<table.upperBound]))
+                    throw SyncFailure(.invalidScenario, error)
                 }
             }
             let after = statements.isEmpty || scenario.hasSingleWriter ? before : try plain.contents(ids: scenario.ids)
@@ -59,18 +42,15 @@ extension SyncRun {
                 tracker.resolveConflicts(at: replica.index)
                 if !scenario.hasSingleWriter { tracker.record(from: before, to: after, at: replica.index) }
             }
-            // Without its triggers, a renamed table may have to be named again.
-            replica.unseenRenameCount += statements.count { $0.contains("RENAME TO") }
-            try replica.shareTables(again: replica.unseenRenameCount > 1)
+            try replica.shareTables()
             // The library cannot tell a backfill from edits that follow it before it has seen the column.
             if isWriter, reference != nil, migration.fillsColumn { try collect(at: replica) }
         }
     }
 
-    /// Drops the original that a rebuild has kept, which also ends a pause of its table.
+    /// Drops the original that a rebuild has kept.
     func dropKeptTable(at replica: Replica) throws {
         guard try replica.hasKeptTable else { return }
-        if try !replica.database().pausedTables.isEmpty { marks.insert(.paused) }
         let statement = "DROP TABLE \(SyncScenario.keptTable)"
         log(replica, statement)
         if let error = try replica.application().error(running: statement) { throw SyncFailure(.application, error) }
@@ -81,17 +61,10 @@ extension SyncRun {
     private func run(_ statements: [String], of migration: SyncScenario.Migration, version: Int, at replica: Replica)
         throws
     {
-        var isAtomic = migration.isAtomic
-        // A parked row returns while a rebuilt table lacks its unique index, which then cannot be created.
-        if !isAtomic, statements.dropFirst().contains(where: { $0.hasPrefix("CREATE UNIQUE INDEX") }),
-            try replica.attached?.parkedRows.isEmpty == false
-        {
-            isAtomic = true
-        }
         // A new column shows the values that have waited for it, and a backfill after that overwrites them knowingly.
         let isTracked = !scenario.hasSingleWriter && !migration.backfill.isEmpty
         var shown: [Int: TableContents]?
-        let error = try replica.application().migrate(statements, to: version, isAtomic: isAtomic) {
+        let error = try replica.application().migrate(statements, to: version, isAtomic: migration.isAtomic) {
             if isTracked, let shown { tracker.record(from: shown, to: try replica.contents(), at: replica.index) }
             _ = try replica.attached?.progress
             if isTracked { shown = try replica.contents() }

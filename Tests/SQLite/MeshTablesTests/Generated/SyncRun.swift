@@ -10,8 +10,8 @@ final class SyncRun {
     /// Events that a campaign must reach, because the checks would otherwise pass trivially.
     enum Mark: String, CaseIterable {
         case referenceCompared, writesAccounted, triggersCounted, migrated, restored, compacted, resynced, unshared,
-            keyChanged, paused
-        case conflictListed, rowParked, childParked, orphanListed, missedChangeFound, rowsResent
+            keyChanged, paused, held
+        case conflictListed, orphanListed, missedChangeFound, rowsResent
     }
 
     struct Outcome {
@@ -55,7 +55,6 @@ final class SyncRun {
     {
         let run = SyncRun(scenario, folder: folder)
         var failure: SyncFailure?
-        var refused: RefusedIndex?
         do {
             try run.start()
             for step in scenario.steps {
@@ -68,23 +67,12 @@ final class SyncRun {
             } else {
                 try run.converge(version: scenario.migrations.count, beforeChecks: tamper)
             }
-        } catch let error as RefusedIndex {
-            refused = error
         } catch {
             failure = error as? SyncFailure ?? SyncFailure(.libraryError, "\(error)")
         }
+        if run.replicas.contains(where: \.wasPaused) { run.marks.insert(.paused) }
         for replica in run.replicas { replica.close() }
         try? FileManager.default.removeItem(atPath: folder)
-        if let refused {
-            // The application's author withdraws the index, so that all replicas can reach the same schema.
-            var revised = scenario
-            for index in revised.migrations.indices.dropFirst(refused.version - 1) {
-                revised.migrations[index].statements.removeAll { $0.hasPrefix(refused.prefix) }
-            }
-            var outcome = Self.run(revised, in: folder, tamper: tamper)
-            outcome.transcript.insert("*: -- without what SQLite refuses: \(refused.prefix)...", at: 0)
-            return outcome
-        }
         return Outcome(failure: failure, transcript: run.transcript, marks: run.marks)
     }
 
@@ -274,8 +262,7 @@ final class SyncRun {
         guard reference == nil else { return }
         tracker.record(
             from: before, to: try replica.contents(), at: replica.index,
-            changesKeys: transaction.changesKeys, isCaptured: !transaction.mayBypassCapture,
-            hasTriggers: try !replica.hasUnseenMigration && replica.unshared.isEmpty && !replica.hasKeptTable)
+            changesKeys: transaction.changesKeys, isCaptured: !transaction.mayBypassCapture)
     }
 
     private func run(_ transaction: SyncScenario.Transaction, through database: SharedDatabase) -> [String] {
@@ -311,14 +298,18 @@ final class SyncRun {
         guard let id = scenario.ids[table], !replica.unshared.contains(id), let name = try replica.contents()[id]?.name
         else { return }
         // For remote changes, triggers and foreign key actions write to an unshared table, which no check expects.
+        // An unshared parent is refused.
         let writers = """
             SELECT 1 FROM sqlite_schema
             WHERE type = 'trigger' AND name NOT GLOB 'mesh_*' AND instr(substr(sql, instr(sql, 'BEGIN')), ?1)
             UNION ALL SELECT 1 FROM pragma_foreign_key_list(?1) WHERE on_delete NOT IN ('NO ACTION', 'RESTRICT')
+            UNION ALL SELECT 1 FROM sqlite_schema, pragma_foreign_key_list(name) WHERE "table" = ?1
             """
         if try replica.application().query(writers, [SQLValue(name)])?.rows.isEmpty == false {
             return
         }
+        // A later migration may make it a parent.
+        if scenario.migrations.contains(where: { $0.statements.joined().contains("REFERENCES") }) { return }
         log(replica, "-- unshare \(name)")
         try replica.database().unshare(name)
         replica.unshared.insert(id)

@@ -133,7 +133,7 @@ struct SyncScenario: Hashable {
     /// The merge rules, by column id.
     var rules: [Int: Rule] = [:]
     var links: [Link] = []
-    /// The marker columns of all tables whose ids SQLite chooses.
+    /// The marker columns of all tables with unique integer keys.
     var markers: Set<Int> = []
     /// The columns that may repeat the value of another.
     var generatedColumns: Set<Int> = []

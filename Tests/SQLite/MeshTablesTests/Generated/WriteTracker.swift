@@ -33,7 +33,7 @@ struct WriteTracker {
 
     private let scenario: SyncScenario
     private var writes: [Int64: Write] = [:]
-    /// The mismatches that applications have made themselves, by letting SQLite reuse the id of an orphan's parent.
+    /// The mismatches that applications have made themselves.
     private var localMismatches: Set<Mismatch> = []
     /// The bits that have been added to the tally, and those of them that must arrive.
     private var increments: (all: Int64, durable: Int64) = (0, 0)
@@ -43,7 +43,7 @@ struct WriteTracker {
     private(set) var contestedColumns: Set<Int> = []
     /// The replicas that may have lost their own writes.
     private var restored: Set<Int> = []
-    /// Whether the library has had the chance to see how each id was chosen.
+    /// Whether no change has bypassed capture, or may have been sent twice.
     private var checksIdentity: Bool = true
 
     /// Whether a restored file may have changes that cannot be told from those of its original.
@@ -72,24 +72,15 @@ struct WriteTracker {
     // MARK: - Recording
 
     /// Records a local transaction or migration.
-    ///
-    /// - Parameter hasTriggers: Whether the capture triggers certainly exist. Without them, a row that reuses the id of
-    ///   a deleted one looks like an update.
     mutating func record(
-        from before: Tables, to after: Tables, at replica: Int, changesKeys: Bool = false, isCaptured: Bool = true,
-        hasTriggers: Bool = true
+        from before: Tables, to after: Tables, at replica: Int, changesKeys: Bool = false, isCaptured: Bool = true
     ) {
         let (old, new) = (uniqueValues(in: before), uniqueValues(in: after))
         for (value, column) in new where writes[value] == nil {
             writes[value] = Write(
                 column: column, author: replica, isPreexisting: before.isEmpty, isCaptured: isCaptured)
         }
-        for (value, column) in old {
-            if new[value] == nil, !hasTriggers, scenario.markers.contains(column) {
-                checksIdentity = false
-            }
-            if new[value] == nil { writes[value]?.overwriters.insert(replica) }
-        }
+        for value in old.keys where new[value] == nil { writes[value]?.overwriters.insert(replica) }
         for (id, table) in before where changesKeys || !isCaptured {
             let changedRows = table.rows.subtracting(after[id]?.rows ?? [])
             for value in changedRows.joined().compactMap(Self.uniqueValue) { writes[value]?.mayReturn = true }
@@ -109,12 +100,7 @@ struct WriteTracker {
             if checksIdentity, let column = conflict.column.flatMap({ scenario.ids[$0] }),
                 scenario.markers.contains(column)
             {
-                // Rows from before the sharing are copies if they have the same id and unique text.
-                let isCopy = conflict.lost.compactMap(Self.uniqueValue).contains { writes[$0]?.isPreexisting == true }
-                guard isCopy, scenario.schema.joined().contains("UNIQUE") else {
-                    throw SyncFailure(.rowIdentity, "two inserted rows were merged: \(conflict)")
-                }
-                checksIdentity = false
+                throw SyncFailure(.rowIdentity, "two inserted rows were merged: \(conflict)")
             }
         }
     }
@@ -171,9 +157,8 @@ struct WriteTracker {
     // MARK: - Checking
 
     /// Checks the tables on which the replicas have converged.
-    func check(_ tables: Tables, parked: Set<[SQLValue]>) throws {
+    func check(_ tables: Tables) throws {
         let present = uniqueValues(in: tables)
-        let parkedValues = Set(parked.joined().compactMap(Self.uniqueValue))
         let columns = Set(tables.values.flatMap { $0.columnIDs })
         for (value, write) in writes.sorted(by: { $0.key < $1.key }) where columns.contains(write.column) {
             if let column = present[value] {
@@ -186,8 +171,8 @@ struct WriteTracker {
                 guard write.overwriters.isEmpty || write.mayReturn || write.mayReturnIfListed && isReported else {
                     throw SyncFailure(.staleValue, "\(value) was overwritten or deleted, and is in the tables")
                 }
-            } else if write.overwriters.isEmpty, !write.mayBeLost, !isListed(value), !parkedValues.contains(value) {
-                throw SyncFailure(.lostWrite, "\(value) is not in the tables, the conflicts or the parked rows")
+            } else if write.overwriters.isEmpty, !write.mayBeLost, !isListed(value) {
+                throw SyncFailure(.lostWrite, "\(value) is not in the tables or the conflicts")
             }
         }
         if checksIdentity, let mismatch = mismatches(in: tables).subtracting(localMismatches).first {
