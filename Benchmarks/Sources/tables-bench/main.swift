@@ -45,7 +45,7 @@ let insert = "INSERT INTO notes VALUES (?1, 'a note with the number ' || ?1, ?1 
     defer { try? FileManager.default.removeItem(at: folder) }
     let path = folder.appending(path: "notes.db").path
     let database = try SharedDatabase(path)
-    try database.run("CREATE TABLE notes (id INTEGER PRIMARY KEY, title TEXT, score REAL)")
+    try database.run("CREATE TABLE notes (id INT PRIMARY KEY NOT NULL, title TEXT, score REAL) WITHOUT ROWID")
     if isShared { try database.share(["notes"]) }
     let writing = try measure {
         guard usesSharedDatabase else { return insertPlainly(into: path) }

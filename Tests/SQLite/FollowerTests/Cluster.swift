@@ -109,10 +109,10 @@ final class Cluster {
 
     func pick<Element>(_ elements: [Element]) -> Element { elements[draw(elements.count)] }
 
-    func start(_ machine: Machine) throws {
+    func start(_ machine: Machine, isSameFile: Bool = true) throws {
         guard machine.replica == nil else { return }
         let store = try SQLiteStore(machine.path) { [unowned machine] in machine.saved = $0 }
-        machine.replica = try Replica(store, record: machine.saved, at: now)
+        machine.replica = try Replica(store, record: machine.saved, isSameFile: isSameFile, at: now)
     }
 
     func step() throws {

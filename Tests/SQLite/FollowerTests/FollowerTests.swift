@@ -71,6 +71,71 @@ struct FollowerTests {
         #expect(try writer.keptCopies.map(notes) == [["first", "unsent"]] && writer.notices.contains(.deposed))
     }
 
+    @Test("A forced take-over first fetches from the newest follower")
+    func newestFollower() throws {
+        let cluster = try Cluster(seed: 2, size: 3)
+        let (writer, stale, newest) = (cluster.machines[0], cluster.machines[1], cluster.machines[2])
+        try Application(writer.path).run("CREATE TABLE notes (text); INSERT INTO notes VALUES ('first')")
+        try cluster.settle()
+        stale.isCutOff = true
+        try Application(writer.path).run("INSERT INTO notes VALUES ('second')")
+        try cluster.run(steps: 20)
+        (writer.isCutOff, stale.isCutOff) = (true, false)
+        try stale.replica?.takeOver(forcing: true, at: cluster.now)
+        while stale.replica?.isTakingOver == true { try cluster.step() }
+        #expect(try stale.saved.isWriter && notes(in: stale.path) == ["first", "second"])
+        try cluster.settle()
+        #expect(try notes(in: newest.path) == ["first", "second"] && cluster.machines.flatMap(\.keptCopies).isEmpty)
+    }
+
+    @Test("A crash that has lost nothing leaves no copy", arguments: [0, 1, 30])
+    func crash(idleSteps: Int) throws {
+        try cluster.settle()
+        let application = Application(writer.path)
+        for round in 1...3 {
+            try application.run("UPDATE notes SET text = 'sent \(round)'")
+            try cluster.run(steps: idleSteps)
+            try writer.stop(cleanly: false)
+            try application.run("UPDATE notes SET text = 'unsent \(round)'")
+            try cluster.settle()
+        }
+        #expect(try notes(in: follower.path) == ["unsent 3"] && follower.keptCopies.isEmpty)
+    }
+
+    @Test("An idle file has all its commits without its log")
+    func idleFile() throws {
+        try cluster.settle()
+        try Application(writer.path).run("INSERT INTO notes VALUES ('second')")
+        try cluster.run(steps: 20)
+        for machine in cluster.machines {
+            try FileManager.default.copyItem(atPath: machine.path, toPath: machine.path + ".copy")
+            #expect(try notes(in: machine.path + ".copy") == ["first", "second"])
+        }
+    }
+
+    @Test(
+        "A writer whose file has moved on its node writes again, unless a follower is ahead", arguments: [false, true])
+    func movedWriter(isOutdated: Bool) throws {
+        try cluster.settle()
+        try cluster.run(steps: 120)
+        try writer.stop(cleanly: true)
+        let (backup, record) = (cluster.folder + "/backup", writer.saved)
+        try Application(writer.path).run("PRAGMA wal_checkpoint(TRUNCATE)")
+        try FileManager.default.copyItem(atPath: writer.path, toPath: backup)
+        if isOutdated {
+            try cluster.settle()
+            try Application(writer.path).run("INSERT INTO notes VALUES ('second')")
+            try cluster.settle()
+            try writer.stop(cleanly: true)
+        }
+        try writer.restore(backup)
+        writer.saved = record
+        try cluster.start(writer, isSameFile: false)
+        try cluster.run(steps: 300)
+        #expect(writer.saved.isWriter == !isOutdated && follower.keptCopies.isEmpty)
+        #expect(try notes(in: writer.path) == (isOutdated ? ["first", "second"] : ["first"]))
+    }
+
     @Test("A follower that has never had the contents cannot become the writer")
     func emptyFollower() throws {
         try cluster.start(follower)
