@@ -56,14 +56,13 @@ struct TablesFuzzer {
     ]
 
     static let schema = """
-        CREATE TABLE notes (id INTEGER PRIMARY KEY, title TEXT, weight REAL, data BLOB, other);
+        CREATE TABLE notes (id INT PRIMARY KEY NOT NULL, title TEXT, weight REAL, data BLOB, other);
         CREATE TABLE users (
-            name TEXT PRIMARY KEY COLLATE NOCASE NOT NULL, email TEXT UNIQUE,
-            visits INTEGER DEFAULT 0 NOT NULL, tags TEXT,
-            age INTEGER CHECK (age < 90), shoe INTEGER, CHECK (age IS NULL OR shoe IS NULL OR age > shoe));
-        CREATE UNIQUE INDEX one_shoe ON users (shoe, age) WHERE shoe > 5;
-        CREATE TABLE links (a, b, note, PRIMARY KEY (a, b)) WITHOUT ROWID;
-        CREATE TABLE pairs (id INTEGER PRIMARY KEY, value);
+            name TEXT PRIMARY KEY NOT NULL, email TEXT, visits INTEGER DEFAULT 0 NOT NULL, tags TEXT,
+            age INTEGER CHECK (age < 90), shoe INTEGER);
+        CREATE UNIQUE INDEX one_shoe ON users (shoe, name) WHERE shoe > 5;
+        CREATE TABLE links (a NOT NULL, b NOT NULL, note, PRIMARY KEY (a, b)) WITHOUT ROWID;
+        CREATE TABLE pairs (id INT PRIMARY KEY NOT NULL, value);
         CREATE TABLE entries (id TEXT PRIMARY KEY NOT NULL, line TEXT);
         """
 
@@ -154,10 +153,8 @@ struct TablesFuzzer {
     }
 
     /// Checks that collecting local writes into a batch does not change the rows.
-    ///
-    /// The table `users` is left out, because the writes may let its parked rows return.
     private func checkStability(_ node: Int) throws -> String? {
-        let queries = [Self.queries[0], Self.queries[2], Self.queries[3]]
+        let queries = Self.queries.prefix(4)
         let before = queries.map { nodes[node].other?.text($0) ?? "" }
         _ = try nodes[node].database?.progress
         let after = queries.map { nodes[node].other?.text($0) ?? "" }
@@ -302,7 +299,7 @@ struct TablesFuzzer {
 
     private mutating func settle() throws -> String? {
         let databases = nodes.compactMap { $0.database }
-        // Applying a batch may create another, as renumbering a row does.
+        // Applying a batch may create another, as undoing a `REPLACE` in an append-only table does.
         var isQuiet = false
         for _ in 0..<20 where !isQuiet {
             let before = try databases.map { try $0.progress }
@@ -324,8 +321,8 @@ struct TablesFuzzer {
             // Batches that only a replaced file had are lost, so batches that depend on them stay blocked.
             if !held.isEmpty, !isRestored { return "database \(node) holds back: \(held)" }
             if let fault = checkAtomicity(node) { return fault }
-            let parked = try [0, node].map { try nodes[$0].database?.parkedRows.map { $0.row } ?? [] }
-            if Set(parked[0]) != Set(parked[1]) { return "databases 0 and \(node) park different rows: \(parked)" }
+            let parked = try nodes[node].database?.parkedRows ?? []
+            if !parked.isEmpty { return "database \(node) parks rows: \(parked)" }
             let missed = try nodes[node].database?.captureMissedChanges() ?? 0
             if missed > 0 { return "database \(node) had not captured \(missed) rows" }
             let state = try state(node)
@@ -415,7 +412,7 @@ extension TablesFuzzer {
         switch number(below: 12) {
         case 0...2:
             return "INSERT OR REPLACE INTO notes VALUES (\(id), \(value()), \(value()), \(value()), \(value()))"
-        case 3: return "INSERT INTO notes (title) VALUES (\(value()))"
+        case 3: return "INSERT INTO notes (id, title) VALUES (\(100 + valueCount), \(value()))"
         case 4, 5, 6: return "UPDATE notes SET \(column) = \(value()) WHERE id = \(id)"
         case 7: return "UPDATE OR REPLACE notes SET id = \(number(below: 8)) WHERE id = \(id)"
         case 8: return "DELETE FROM notes WHERE id = \(id)"
@@ -450,7 +447,8 @@ extension TablesFuzzer {
     }
 
     private mutating func linkStatement() -> String {
-        let keys = ["1", "1.0", "'1'", "x'31'", "'a'"]
+        // The keys 1 and 1.0 would park each other's rows, which is a documented limit.
+        let keys = ["1", "1.5", "'1'", "x'31'", "'a'"]
         let (a, b) = (keys[number(below: 5)], keys[number(below: 3)])
         switch number(below: 6) {
         case 0...2: return "INSERT OR REPLACE INTO links VALUES (\(a), \(b), \(value()))"

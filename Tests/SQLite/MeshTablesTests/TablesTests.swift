@@ -42,7 +42,8 @@ import Testing
 
     @Test func `Concurrent increments of a counter add up, including those of an external writer`() throws {
         let (one, other) = try pair(
-            "CREATE TABLE pages (id INTEGER PRIMARY KEY, hits INTEGER)", [SharedTable("pages", counters: ["hits"])])
+            "CREATE TABLE pages (id INT PRIMARY KEY NOT NULL, hits INTEGER)", [SharedTable("pages", counters: ["hits"])]
+        )
         try one.run("INSERT INTO pages VALUES (1, 10)")
         try exchange(one, other)
         try one.run("UPDATE pages SET hits = hits + 1")
@@ -54,15 +55,17 @@ import Testing
 
     @Test func `Counters and sets keep their values when a migration recreates their table`() throws {
         let (one, other) = try pair(
-            "CREATE TABLE pages (id INTEGER PRIMARY KEY, hits INTEGER, tags TEXT)",
+            "CREATE TABLE pages (id INT PRIMARY KEY NOT NULL, hits INTEGER, tags TEXT)",
             [SharedTable("pages", counters: ["hits"], sets: ["tags"])])
         try one.run("INSERT INTO pages VALUES (1, 10, '[1, 2]')")
         try exchange(one, other)
         let migration = """
-            CREATE TABLE new (id INTEGER PRIMARY KEY, hits INTEGER, tags TEXT); INSERT INTO new SELECT * FROM pages;
+            CREATE TABLE new (id INT PRIMARY KEY NOT NULL, hits INTEGER, tags TEXT);
+            INSERT INTO new SELECT * FROM pages;
             DROP TABLE pages; ALTER TABLE new RENAME TO pages; UPDATE pages SET hits = 11, tags = '[2, 3]'
             """
         #expect(ExternalWriter("\(folder)/a.db")?.run(migration) == true)
+        try one.resume(keeping: .local)
         try other.run("UPDATE pages SET hits = hits + 5")
         try exchange(one, other)
         for database in [one, other] { #expect(try database.rows("SELECT * FROM pages") == [[1, 16, "[2, 3]"]]) }
@@ -70,7 +73,7 @@ import Testing
 
     @Test func `An expression merges concurrent values in the order in which they were written`() throws {
         let (one, other) = try pair(
-            "CREATE TABLE games (id INTEGER PRIMARY KEY, best INTEGER, log TEXT)",
+            "CREATE TABLE games (id INT PRIMARY KEY NOT NULL, best INTEGER, log TEXT)",
             [SharedTable("games", merges: ["best": "max(a, b)", "log": "a || ' ' || b"])])
         try one.run("INSERT INTO games VALUES (1, 0, '')")
         try exchange(one, other)
@@ -88,7 +91,7 @@ import Testing
 
     @Test func `An expression that depends on more than the two values is rejected`() throws {
         let database = try SharedDatabase("\(folder)/a.db")
-        try database.run("CREATE TABLE games (id INTEGER PRIMARY KEY, best INTEGER)")
+        try database.run("CREATE TABLE games (id INT PRIMARY KEY NOT NULL, best INTEGER)")
         try database.run("INSERT INTO games VALUES (1, 1)")
         for rule in ["random()", "max(a, c)", "max(a,", "(SELECT 1)", "max(a, b))); DELETE FROM games; --"] {
             #expect(throws: TablesError.self, "\(rule)") {
@@ -99,7 +102,7 @@ import Testing
     }
 
     @Test func `A Swift function merges values, and batches wait until it is defined`() throws {
-        let schema = "CREATE TABLE notes (id INTEGER PRIMARY KEY, title)"
+        let schema = "CREATE TABLE notes (id INT PRIMARY KEY NOT NULL, title)"
         let (one, other) = (try SharedDatabase("\(folder)/a.db"), try SharedDatabase("\(folder)/b.db"))
         for database in [one, other] {
             try database.run(schema)
@@ -118,7 +121,7 @@ import Testing
 
     @Test func `A database that lacks compacted batches resyncs from a snapshot of another`() throws {
         let tables = [SharedTable("pages", counters: ["hits"])]
-        let (one, other) = try pair("CREATE TABLE pages (id INTEGER PRIMARY KEY, hits INTEGER)", tables)
+        let (one, other) = try pair("CREATE TABLE pages (id INT PRIMARY KEY NOT NULL, hits INTEGER)", tables)
         try one.run("INSERT INTO pages VALUES (1, 1), (2, 2)")
         try exchange(one, other)
         try one.run("DELETE FROM pages WHERE id = 2")
@@ -126,7 +129,7 @@ import Testing
         try exchange(one, other)
         try one.compact(heldBy: [other.progress])
         let third = try SharedDatabase("\(folder)/c.db")
-        try third.run("CREATE TABLE pages (id INTEGER PRIMARY KEY, hits INTEGER)")
+        try third.run("CREATE TABLE pages (id INT PRIMARY KEY NOT NULL, hits INTEGER)")
         try third.run("INSERT INTO pages VALUES (1, 10), (3, 3)")
         try third.share(tables)
         #expect(throws: TablesError.forgotten) { try one.batches(after: third.progress) }
@@ -136,7 +139,7 @@ import Testing
     }
 
     @Test func `Values wait for a missing column, while the rest of their rows arrives`() throws {
-        let (one, other) = try pair("CREATE TABLE notes (id INTEGER PRIMARY KEY, title)", ["notes"])
+        let (one, other) = try pair("CREATE TABLE notes (id INT PRIMARY KEY NOT NULL, title)", ["notes"])
         try one.run("ALTER TABLE notes ADD COLUMN colour DEFAULT 'red'")
         try one.run("INSERT INTO notes VALUES (1, 'a', 'blue')")
         _ = try one.progress
@@ -151,7 +154,7 @@ import Testing
     }
 
     @Test func `A copied database writes as a new author`() throws {
-        let (one, other) = try pair("CREATE TABLE notes (id INTEGER PRIMARY KEY, title)", ["notes"])
+        let (one, other) = try pair("CREATE TABLE notes (id INT PRIMARY KEY NOT NULL, title)", ["notes"])
         try one.run("INSERT INTO notes VALUES (1, 'a')")
         try one.copy(to: "\(folder)/c.db")
         let copy = try SharedDatabase("\(folder)/c.db")
@@ -166,7 +169,7 @@ import Testing
     }
 
     @Test func `A value that lost a conflict is listed until it is restored on any replica`() throws {
-        let (one, other) = try pair("CREATE TABLE notes (id INTEGER PRIMARY KEY, title)", ["notes"])
+        let (one, other) = try pair("CREATE TABLE notes (id INT PRIMARY KEY NOT NULL, title)", ["notes"])
         try one.run("INSERT INTO notes VALUES (1, 'a')")
         try exchange(one, other)
         try one.run("UPDATE notes SET title = 'one'")
@@ -183,7 +186,7 @@ import Testing
     }
 
     @Test func `Corrupted batches are rejected and change nothing`() throws {
-        let (one, other) = try pair("CREATE TABLE notes (id INTEGER PRIMARY KEY, title)", ["notes"])
+        let (one, other) = try pair("CREATE TABLE notes (id INT PRIMARY KEY NOT NULL, title)", ["notes"])
         try one.run("INSERT INTO notes VALUES (1, 'a')")
         let bytes = try #require(try one.batches(after: SyncProgress()).first).bytes.storage
         for index in bytes.indices {
@@ -196,7 +199,7 @@ import Testing
     }
 
     @Test func `The body of a transaction cannot commit it`() throws {
-        let (one, _) = try pair("CREATE TABLE notes (id INTEGER PRIMARY KEY, title)", ["notes"])
+        let (one, _) = try pair("CREATE TABLE notes (id INT PRIMARY KEY NOT NULL, title)", ["notes"])
         #expect(throws: TablesError.ownTransaction) {
             try one.write { database in
                 try database.run("INSERT INTO notes VALUES (1, 'a')")
@@ -207,46 +210,20 @@ import Testing
     }
 
     @Test func `Change capture resumes on a table that a migration recreates`() throws {
-        let (one, other) = try pair("CREATE TABLE notes (id INTEGER PRIMARY KEY, title)", ["notes"])
+        let (one, other) = try pair("CREATE TABLE notes (id INT PRIMARY KEY NOT NULL, title)", ["notes"])
         try one.run("INSERT INTO notes VALUES (1, 'a'), (2, 'b')")
         try exchange(one, other)
         let migration = """
-            BEGIN; CREATE TABLE new (id INTEGER PRIMARY KEY, title); INSERT INTO new SELECT * FROM notes WHERE id > 1;
+            BEGIN; CREATE TABLE new (id INT PRIMARY KEY NOT NULL, title);
+            INSERT INTO new SELECT * FROM notes WHERE id > 1;
             DROP TABLE notes; ALTER TABLE new RENAME TO notes; UPDATE notes SET title = 'c'; COMMIT
             """
         #expect(ExternalWriter("\(folder)/a.db")?.run(migration) == true)
+        try one.resume(keeping: .local)
         try exchange(one, other)
         #expect(try other.rows("SELECT * FROM notes") == [[2, "c"]])
         ExternalWriter("\(folder)/a.db")?.run("INSERT INTO notes VALUES (3, 'd')")
         try exchange(one, other)
         #expect(try other.rows("SELECT * FROM notes") == [[2, "c"], [3, "d"]])
-    }
-
-    @Test func `A row that an external writer replaces through an expression index is deleted everywhere`() throws {
-        let schema = "CREATE TABLE users (id INTEGER PRIMARY KEY, mail); CREATE UNIQUE INDEX u ON users (lower(mail))"
-        let (one, other) = try pair(schema, ["users"])
-        try one.run("INSERT INTO users VALUES (1, 'A'), (2, 'b')")
-        try exchange(one, other)
-        ExternalWriter("\(folder)/b.db")?.run("INSERT OR REPLACE INTO users VALUES (3, 'a')")
-        try exchange(one, other)
-        #expect(try one.rows("SELECT * FROM users") == [[2, "b"], [3, "a"]])
-    }
-
-    @Test func `The later of two rows with the same unique value wins, and the other returns once it can`()
-        throws
-    {
-        let (one, other) = try pair("CREATE TABLE users (id INTEGER PRIMARY KEY, mail UNIQUE)", ["users"])
-        try one.run("INSERT INTO users VALUES (1, 'm')")
-        _ = try one.progress
-        usleep(2_000)
-        try other.run("INSERT INTO users VALUES (2, 'm')")
-        try exchange(one, other)
-        for database in [one, other] {
-            #expect(try database.rows("SELECT * FROM users") == [[2, "m"]])
-            #expect(try database.parkedRows.map { $0.reason } == ["the row 2 excludes it"])
-        }
-        try one.run("UPDATE users SET mail = 'n'")
-        try exchange(one, other)
-        for database in [one, other] { #expect(try database.rows("SELECT * FROM users") == [[1, "m"], [2, "n"]]) }
     }
 }

@@ -5,7 +5,7 @@ struct AddedColumnTests {
     private let computers: Computers
 
     init() throws {
-        computers = try Computers("CREATE TABLE t (id TEXT PRIMARY KEY, name TEXT)", ["t"])
+        computers = try Computers("CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL, name TEXT)", ["t"])
         try computers.commit("a", "INSERT INTO t VALUES ('1', 'ann'), ('2', 'bob'), ('3', 'cy')")
         try computers.sync()
     }
@@ -36,7 +36,7 @@ struct AddedColumnTests {
     }
 
     @Test func `A later default does not replace those NULLs`() throws {
-        let definition = "(id TEXT PRIMARY KEY, name TEXT, note TEXT DEFAULT 'new')"
+        let definition = "(id TEXT PRIMARY KEY NOT NULL, name TEXT, note TEXT DEFAULT 'new')"
         computers.close("b")
         try computers.commit("a", "ALTER TABLE t ADD COLUMN note TEXT")
         try computers.commit(
@@ -45,10 +45,11 @@ struct AddedColumnTests {
         try computers.expect("SELECT count(*), count(note) FROM t", "3|0")
     }
 
-    @Test func `A column that is dropped and added again beside a new one is still reset`() throws {
+    @Test func `A column that is dropped and added again beside a new one is reset only on request`() throws {
         try computers.commit(
             "a",
             "ALTER TABLE t DROP COLUMN name; ALTER TABLE t ADD COLUMN name TEXT; ALTER TABLE t ADD COLUMN note TEXT")
+        try computers.resume("a", keeping: .local)
         try computers.expect("SELECT count(*), count(name) FROM t", "3|0")
     }
 }

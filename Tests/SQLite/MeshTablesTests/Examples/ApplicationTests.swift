@@ -4,7 +4,7 @@ import Testing
 
 /// What works in plain SQLite also works in a shared table.
 struct ApplicationTests {
-    private static let schema = "CREATE TABLE t (id INTEGER PRIMARY KEY, name UNIQUE, n INT)"
+    private static let schema = "CREATE TABLE t (id INT PRIMARY KEY NOT NULL DEFAULT 1, name, n INT)"
 
     private func computers() throws -> Computers { try Computers(Self.schema, [SharedTable("t", counters: ["n"])]) }
 
@@ -19,7 +19,7 @@ struct ApplicationTests {
             for trigger in saved { try computers.commit("a", "DROP TRIGGER \(trigger[0].string ?? "")") }
         }
         for trigger in saved { try computers.commit("a", trigger[1].string ?? "") }
-        try computers.commit("a", "UPDATE t SET n = n + 1; INSERT INTO t (name, n) VALUES ('q', 5)")
+        try computers.commit("a", "UPDATE t SET n = n + 1; INSERT INTO t VALUES (2, 'q', 5)")
         try computers.expect("SELECT * FROM t", "1|p|2 2|q|5")
         #expect(try computers["a"].rows("SELECT 1 FROM sqlite_schema WHERE type = 'trigger'").count == saved.count)
     }
@@ -28,19 +28,9 @@ struct ApplicationTests {
         let computers = try Computers(Self.schema, ["t"])
         let rename = "PRAGMA legacy_alter_table = ON; ALTER TABLE t RENAME TO u"
         try computers.commit("a", rename + "; INSERT INTO u (name, n) VALUES ('p', 1); UPDATE u SET name = 'q', n = 2")
-        try computers.sync()
-        #expect(computers.text("b", "SELECT * FROM t") == "1|q|2")
-    }
-
-    @Test(arguments: [-1, 0, 7]) func `An id that the application names is not taken for SQLite's`(id: Int) throws {
-        let computers = try computers()
-        try computers.commit("a", "INSERT INTO t VALUES (100, 'p', 0)")
-        try computers.sync()
-        let ignored = "INSERT OR IGNORE INTO t (name) VALUES ('p')"
-        for name in ["a", "b"] {
-            try computers.commit(name, "BEGIN; \(ignored); INSERT INTO t (id) VALUES (\(id)); COMMIT")
-        }
-        try computers.expect("SELECT id FROM t ORDER BY id", "\(id) 100")
+        try computers.run("b", rename)
+        for name in ["a", "b"] { try computers.resume(name, keeping: .local) }
+        try computers.expect("SELECT * FROM u", "1|q|2")
     }
 
     @Test func `A wrong number of values is refused`() throws {

@@ -6,25 +6,26 @@ import Testing
     @Test func `Triggers and generated columns hide no change, and fire once at the receiver`() throws {
         let computers = try Computers(
             """
-            CREATE TABLE t (id TEXT PRIMARY KEY, net, gross AS (net * 2) STORED, revision DEFAULT 0);
+            CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL, net, gross AS (net * 2) STORED, revision DEFAULT 0);
             CREATE TABLE history (net); INSERT INTO t (id, net) VALUES ('p', 1)
-            """, ["t"])
+            """, [SharedTable("t", counters: ["revision"])])
         for name in ["a", "b"] {
             try computers.run(
                 name,
                 """
                 CREATE TRIGGER keep AFTER UPDATE OF net ON t BEGIN INSERT INTO history VALUES (NEW.net); END;
-                CREATE TRIGGER bump AFTER UPDATE ON t BEGIN UPDATE t SET revision = revision + 1; END
+                CREATE TRIGGER bump AFTER UPDATE ON t BEGIN
+                    UPDATE t SET revision = revision + 1 WHERE id = NEW.id; END
                 """)
         }
         try computers.run("a", "UPDATE t SET net = 20")
         try computers.expect("SELECT * FROM t, history", "p|20|40|1|20")
     }
 
-    @Test(arguments: ["INTEGER", "TEXT"])
+    @Test(arguments: ["INT", "TEXT"])
     func `An update that replaces its own parent, and so deletes itself, deletes both rows`(type: String) throws {
         let computers = try Computers(
-            "CREATE TABLE t (id \(type) PRIMARY KEY, parent \(type) REFERENCES t ON DELETE CASCADE)", ["t"])
+            "CREATE TABLE t (id \(type) PRIMARY KEY NOT NULL, parent \(type) REFERENCES t ON DELETE CASCADE)", ["t"])
         try computers.run("a", "INSERT INTO t VALUES (1, NULL), (2, 1), (3, NULL)")
         try computers.sync()
         try computers.run("a", "PRAGMA foreign_keys = ON; UPDATE OR REPLACE t SET id = 1 WHERE id = 2")
@@ -35,30 +36,29 @@ import Testing
     func `A conflict clause does not decide a collision, and triggers keep their own clauses`(clause: String) throws {
         let computers = try Computers(
             """
-            CREATE TABLE t (id TEXT PRIMARY KEY, mail UNIQUE ON CONFLICT \(clause)); CREATE TABLE last (k UNIQUE, id);
-            INSERT INTO last VALUES (1, '');
+            CREATE TABLE t (id TEXT NOT NULL, mail, PRIMARY KEY (id) ON CONFLICT \(clause));
+            CREATE TABLE last (k UNIQUE, id); INSERT INTO last VALUES (1, '');
             CREATE TRIGGER log AFTER INSERT ON t BEGIN INSERT OR REPLACE INTO last VALUES (1, NEW.id); END
             """, ["t"])
-        try computers.commit("a", "INSERT INTO t VALUES ('a', 'm')")
-        try computers.commit("b", "INSERT INTO t VALUES ('b', 'm')")
-        try computers.expect("SELECT t.*, last.id FROM t, last", "b|m|b")
-        #expect(try computers["a"].parkedRows.map { $0.row } == [["a", "m"]])
-        try computers.commit("a", "INSERT INTO t VALUES ('a', 'n')")
-        #expect(try computers["a"].conflicts.map { $0.lost } == [["a", "m"]])
+        for name in ["a", "b"] { try computers.commit(name, "INSERT INTO t VALUES ('k', '\(name)')") }
+        try computers.sync()
+        try computers.run("a", "INSERT INTO t VALUES ('l', 'a')")
+        try computers.expect("SELECT t.*, last.id FROM t, last ORDER BY 1", "k|b|l l|a|l")
+        #expect(try computers["a"].conflicts.map { $0.lost } == [["a"]])
     }
 
     @Test(arguments: ["ROLLBACK, 'no'", "ABORT, 'no'", "FAIL, 'no'", "IGNORE"])
     func `A trigger of the receiver cannot refuse a row`(action: String) throws {
-        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY)", ["t"])
+        let computers = try Computers("CREATE TABLE t (id INT PRIMARY KEY NOT NULL)", ["t"])
         try computers.run("b", "CREATE TRIGGER no BEFORE INSERT ON t BEGIN SELECT RAISE(\(action)); END")
         try computers.run("a", "INSERT INTO t SELECT key FROM json_each('[0,0,0,0,0,0,0,0,0,0,0,0]')")
         try computers.expect("SELECT count(*) FROM t", "12")
     }
 
-    @Test func `Swapped unique values and changed keys arrive as updates`() throws {
+    @Test func `Swapped values and changed keys arrive as updates`() throws {
         let computers = try Computers(
             """
-            CREATE TABLE t (id TEXT PRIMARY KEY, place UNIQUE); INSERT INTO t VALUES ('x', 1), ('y', 2), ('z', 3);
+            CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL, place); INSERT INTO t VALUES ('x', 1), ('y', 2), ('z', 3);
             CREATE TABLE events (what); CREATE TABLE files (id REFERENCES t ON UPDATE CASCADE ON DELETE CASCADE);
             INSERT INTO files VALUES ('z');
             CREATE TRIGGER d AFTER DELETE ON t BEGIN INSERT INTO events VALUES ('deleted'); END;
@@ -85,7 +85,7 @@ import Testing
     {
         let computers = try Computers(
             """
-            CREATE TABLE t (id TEXT PRIMARY KEY, v); INSERT INTO t VALUES ('a', 1), ('b', 1);
+            CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL, v); INSERT INTO t VALUES ('a', 1), ('b', 1);
             CREATE TABLE files (id REFERENCES t ON UPDATE CASCADE ON DELETE CASCADE, note);
             INSERT INTO files SELECT id, 'of ' || id FROM t
             """, ["t"])
@@ -100,56 +100,26 @@ import Testing
 
     @Test func `The same change of a key on two computers does not double a counter`() throws {
         let computers = try Computers(
-            "CREATE TABLE t (id TEXT PRIMARY KEY, n); INSERT INTO t VALUES ('x', 10)",
+            "CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL, n); INSERT INTO t VALUES ('x', 10)",
             [SharedTable("t", counters: ["n"])])
         for name in ["a", "b"] { try computers.commit(name, "UPDATE t SET id = upper(id)") }
         for name in ["a", "b"] { try computers.commit(name, "UPDATE t SET n = n + 1") }
         try computers.expect("SELECT * FROM t", "X|12")
     }
 
-    @Test func `A renumbering fires the triggers that maintain an index by id`() throws {
-        let computers = try Computers(
-            """
-            CREATE TABLE t (id INTEGER PRIMARY KEY, v); CREATE TABLE words (id, v);
-            CREATE TRIGGER i AFTER INSERT ON t BEGIN INSERT INTO words VALUES (NEW.id, NEW.v); END;
-            CREATE TRIGGER u AFTER UPDATE OF v ON t BEGIN UPDATE words SET id = NEW.id, v = NEW.v WHERE id = OLD.id; END
-            """, ["t"])
-        for name in ["a", "b"] { try computers.commit(name, "INSERT INTO t (v) VALUES ('\(name)')") }
-        try computers.expect("SELECT * FROM words ORDER BY id", "2|a 3|b")
-    }
-
     @Test func `A value that a merge expression fails on is listed`() throws {
         let computers = try Computers(
-            "CREATE TABLE t (id TEXT PRIMARY KEY, v); INSERT INTO t VALUES ('x', '{}')",
+            "CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL, v); INSERT INTO t VALUES ('x', '{}')",
             [SharedTable("t", merges: ["v": "json_patch(a, b)"])])
         for name in ["a", "b"] { try computers.commit(name, "UPDATE t SET v = '\(name)'") }
         try computers.expect("SELECT v FROM t", "b")
         #expect(try computers["b"].conflicts.map { $0.lost } == [["a"]])
     }
 
-    @Test func `Keys and references are compared with the collation of the key`() throws {
-        let computers = try Computers(
-            """
-            CREATE TABLE t (c COLLATE RTRIM, PRIMARY KEY (c COLLATE BINARY));
-            CREATE TABLE p (id TEXT PRIMARY KEY COLLATE NOCASE); CREATE TABLE files (id REFERENCES p ON DELETE CASCADE);
-            INSERT INTO p VALUES ('a'); INSERT INTO files VALUES ('A')
-            """, ["t", "p"])
-        try computers.run("a", "INSERT INTO t VALUES ('a'), ('a '); PRAGMA foreign_keys = ON; DELETE FROM p")
-        try computers.expect("SELECT count(*), (SELECT count(*) FROM files) FROM t", "2|0")
-    }
-
-    @Test func `A row whose deletion was not noted does not pass its updates to the row that takes its id`() throws {
-        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY, v)", ["t"])
-        for name in ["b", "a"] { try computers.commit(name, "INSERT INTO t (v) VALUES ('\(name)')") }
-        try computers.run("a", "DELETE FROM t; DELETE FROM mesh_notes")
-        try computers.sync()
-        try computers.run("b", "UPDATE t SET v = 'new' WHERE v = 'a'")
-        try computers.expect("SELECT * FROM t", "2|b")
-    }
-
     @Test func `Merged sets keep long numbers and strings with NUL as they were written`() throws {
         let computers = try Computers(
-            "CREATE TABLE t (id TEXT PRIMARY KEY, s); INSERT INTO t VALUES ('x', '[]')", [SharedTable("t", sets: ["s"])]
+            "CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL, s); INSERT INTO t VALUES ('x', '[]')",
+            [SharedTable("t", sets: ["s"])]
         )
         let elements = #""\", ]","a\u0000b",0.30000000000000004,18446744073709551557,1e400,[1,2]"#
         try computers.commit("a", "UPDATE t SET s = '[ \(elements) ]'")
@@ -157,29 +127,10 @@ import Testing
         try computers.expect("SELECT s FROM t", "[\(elements),true]")
     }
 
-    @Test func `An insertion's trigger finds the id free that a renumbered row's children had`() throws {
-        let computers = try Computers(
-            """
-            CREATE TABLE t (id INTEGER PRIMARY KEY, v); CREATE TABLE pages (id INTEGER PRIMARY KEY REFERENCES t, v);
-            CREATE TRIGGER i AFTER INSERT ON t BEGIN INSERT INTO pages VALUES (NEW.id, NEW.v); END
-            """, ["t"])
-        for name in ["a", "b"] { try computers.commit(name, "INSERT INTO t (v) VALUES ('\(name)')") }
-        try computers.expect("SELECT * FROM pages ORDER BY id", "2|a 3|b")
-    }
-
-    @Test func `A key that is renamed while its table is unshared does not double a counter`() throws {
-        let counted = [SharedTable("t", counters: ["n"])]
-        let computers = try Computers("CREATE TABLE t (id TEXT PRIMARY KEY, n); INSERT INTO t VALUES ('x', 1)", counted)
-        try computers.run("a", "UPDATE t SET n = n + 16")
-        try computers["a"].unshare("t")
-        for name in ["a", "b"] { try computers.run(name, "ALTER TABLE t RENAME id TO k") }
-        try computers["a"].share(counted)
-        try computers.expect("SELECT * FROM t", "x|17")
-    }
-
     @Test func `Counters and sets keep values that do not fit them`() throws {
         let computers = try Computers(
-            "CREATE TABLE t (id TEXT PRIMARY KEY, n, tags)", [SharedTable("t", counters: ["n"], sets: ["tags"])])
+            "CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL, n, tags)",
+            [SharedTable("t", counters: ["n"], sets: ["tags"])])
         try computers.run("a", "INSERT INTO t VALUES ('k', 19.99, 'beach,summer'), ('l', NULL, '[2, 1]')")
         try computers.expect("SELECT * FROM t ORDER BY id", "k|19.99|beach,summer l||[2, 1]")
         try computers.run("a", "UPDATE t SET n = 1, tags = '[1, 3]' WHERE id = 'l'")
@@ -192,8 +143,9 @@ import Testing
         try computers.run(
             "a",
             """
-            CREATE TABLE money (id PRIMARY KEY, n, tags); INSERT INTO money VALUES (1, 19.99, 'x');
-            CREATE TABLE calls (id PRIMARY KEY); CREATE TRIGGER c AFTER DELETE ON calls BEGIN SELECT own(); END;
+            CREATE TABLE money (id PRIMARY KEY NOT NULL, n, tags); INSERT INTO money VALUES (1, 19.99, 'x');
+            CREATE TABLE calls (id PRIMARY KEY NOT NULL); CREATE TRIGGER c AFTER DELETE ON calls BEGIN SELECT own();
+            END;
             CREATE TABLE mesh_log (line)
             """)
         let tables = [SharedTable("money", counters: ["n"], sets: ["tags"]), "calls"]
@@ -205,14 +157,15 @@ import Testing
     }
 
     @Test func `A statement with RETURNING is captured outside a transaction`() throws {
-        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY, state DEFAULT open)", ["t"])
+        let computers = try Computers(
+            "CREATE TABLE t (id INT PRIMARY KEY NOT NULL DEFAULT 1, state DEFAULT open)", ["t"])
         #expect(try computers["a"].rows("INSERT INTO t DEFAULT VALUES RETURNING id") == [[1]])
         try computers.expect("SELECT * FROM t", "1|open")
     }
 
     @Test func `An append-only table refuses updates, and a replaced row returns`() throws {
         let computers = try Computers(
-            "CREATE TABLE t (id TEXT PRIMARY KEY, v); INSERT INTO t VALUES ('k', 1)",
+            "CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL, v); INSERT INTO t VALUES ('k', 1)",
             [SharedTable("t", isAppendOnly: true)])
         #expect(throws: TablesError.appendOnly(table: "t")) { try computers["a"].run("UPDATE t SET v = 2") }
         try computers.run("a", "INSERT OR REPLACE INTO t VALUES ('k', 3)")
@@ -221,7 +174,7 @@ import Testing
 
     @Test func `Deferred bookkeeping sends changes without writing to the file, and survives a restart`() throws {
         let computers = try Computers(
-            "CREATE TABLE t (id TEXT PRIMARY KEY, n); INSERT INTO t VALUES ('k', 0)",
+            "CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL, n); INSERT INTO t VALUES ('k', 0)",
             [SharedTable("t", counters: ["n"])])
         try computers["a"].defersBookkeeping = true
         try computers.commit("a", "UPDATE t SET n = n + 1")
@@ -243,12 +196,20 @@ import Testing
     func `A trigger that refuses a remote change does not keep the others from running`(action: String) throws {
         let computers = try Computers(
             """
-            CREATE TABLE t (id INT PRIMARY KEY, n); INSERT INTO t VALUES (1, 0); CREATE TABLE latest AS SELECT 0 AS n;
+            CREATE TABLE t (id INT PRIMARY KEY NOT NULL, n); INSERT INTO t VALUES (1, 0);
+            CREATE TABLE latest AS SELECT 0 AS n;
             CREATE TRIGGER step BEFORE UPDATE ON t WHEN NEW.n <> OLD.n + 1 BEGIN SELECT RAISE(\(action), 'no'); END;
             CREATE TRIGGER follow AFTER UPDATE ON t BEGIN UPDATE latest SET n = NEW.n; END
             """, ["t"])
         try computers.run("a", "UPDATE t SET n = 1; UPDATE t SET n = 2")
         try computers.expect("SELECT t.n, latest.n FROM t, latest", "2|2")
         #expect(try computers["b"].takeNotices().contains { $0.hasPrefix("the trigger step was skipped") })
+    }
+
+    @Test func `Keys are compared with the collation of the key, not that of the column`() throws {
+        let computers = try Computers(
+            "CREATE TABLE t (c NOT NULL COLLATE RTRIM, PRIMARY KEY (c COLLATE BINARY))", ["t"])
+        try computers.run("a", "INSERT INTO t VALUES ('a'), ('a ')")
+        try computers.expect("SELECT count(*) FROM t", "2")
     }
 }

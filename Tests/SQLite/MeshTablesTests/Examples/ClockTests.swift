@@ -4,7 +4,8 @@ import MeshTables
 import Testing
 
 struct ClockTests {
-    private static let schema = "CREATE TABLE t (id TEXT PRIMARY KEY, body); INSERT INTO t VALUES ('x', 0), ('y', 0)"
+    private static let schema =
+        "CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL, body); INSERT INTO t VALUES ('x', 0), ('y', 0)"
 
     @Test func `Each row counts from the time of its write, however late it is captured`() throws {
         let computers = try Computers()
@@ -45,15 +46,5 @@ struct ClockTests {
         try computers.commit(later, "UPDATE t SET body = 'later' WHERE id = 'x'")
         try computers.expect("SELECT body FROM t ORDER BY id", "later 3")
         #expect(try computers["b"].takeNotices().contains { $0.hasPrefix("the clock is 3455") })
-    }
-
-    @Test func `A row that a wrong clock has renumbered can be renumbered again`() throws {
-        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY, body)", ["t"])
-        computers.leads["b"] = .seconds(86_400)
-        for name in ["a", "b"] { try computers.commit(name, "INSERT INTO t (body) VALUES ('\(name)')") }
-        try computers["b"].apply(computers["a"].batches(after: computers["b"].progress))
-        computers.leads = [:]
-        try computers.commit("a", "INSERT INTO t (body) VALUES ('c'), ('d')")
-        try computers.expect("SELECT body FROM t ORDER BY body", "a b c d")
     }
 }

@@ -38,7 +38,7 @@ import Testing
     }
 
     @Test func `A batch of several blocks arrives whole`() throws {
-        let computers = try Computers("CREATE TABLE t (id TEXT PRIMARY KEY, v)", ["t"])
+        let computers = try Computers("CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL, v)", ["t"])
         try computers.run("a", "INSERT INTO t SELECT key, hex(zeroblob(70000)) || key FROM json_each('[0,0,0,0,0]')")
         #expect(try computers["a"].batches(after: computers["b"].progress).map { $0.bytes.count < 1_000 } == [true])
         try computers.expect("SELECT count(*) FROM t WHERE v = hex(zeroblob(70000)) || id", "5")

@@ -34,7 +34,7 @@ final class Computers {
 
     /// Creates the databases `a` and `b` with the same schema, shares the tables and exchanges their rows.
     ///
-    /// - Parameter seed: Decides the authors' IDs and the origins of rows.
+    /// - Parameter seed: Decides the authors' IDs.
     init(_ schema: String? = nil, _ tables: [SharedTable] = [], seed: UInt64 = 0) throws {
         numbers = Numbers(seed: seed)
         let isInMemory = FileManager.default.isWritableFile(atPath: "/dev/shm")
@@ -58,7 +58,7 @@ final class Computers {
     subscript(name: String) -> SharedDatabase {
         get throws {
             if let database = databases[name] { return database }
-            let database = try SharedDatabase(path(name)) { [clock] in
+            let database = try SharedDatabase(recovered: path(name)) { [clock] in
                 clock.now = clock.now + .milliseconds(1)
                 return clock.now + (clock.leads[name] ?? .zero)
             } randomNumber: { [numbers] in
@@ -91,22 +91,58 @@ final class Computers {
         (ExternalWriter(path(name))?.text(query) ?? "").split(separator: "\n").joined(separator: " ")
     }
 
+    /// Gives a database the batches of another, or its snapshot if those are compacted.
+    func send(from source: String, to target: String) throws {
+        let (sender, receiver) = (try self[source], try self[target])
+        if try receiver.progress.covers(sender.compacted) {
+            try receiver.apply(sender.batches(after: receiver.progress))
+        } else {
+            try receiver.resync(with: sender.snapshot())
+        }
+    }
+
     /// Exchanges batches, or snapshots where needed, until all open databases have the same.
-    func sync() throws {
-        let all = databases.sorted { $0.key < $1.key }.map { $0.value }
+    func sync(sourceLocation: SourceLocation = #_sourceLocation) throws {
+        let names = databases.keys.sorted()
         for _ in 0..<8 {
-            for receiver in all {
-                for source in all where source !== receiver {
-                    if try receiver.progress.covers(source.compacted) {
-                        try receiver.apply(source.batches(after: receiver.progress))
-                    } else {
-                        try receiver.resync(with: source.snapshot())
-                    }
+            for target in names { for source in names where source != target { try send(from: source, to: target) } }
+            if Set(try names.map { try self[$0].progress }).count == 1 { return }
+        }
+        let reasons = try names.map { try self[$0].blockedReasons }
+        Issue.record("the exchange does not end: \(reasons)", sourceLocation: sourceLocation)
+    }
+
+    /// Exchanges as much as possible while a database may be paused, or hold changes.
+    func exchange() throws {
+        let names = databases.keys.sorted()
+        for _ in 0..<8 {
+            let before = try names.map { try self[$0].progress }
+            for target in names where try self[target].pauseReason == nil {
+                for source in names where source != target {
+                    do { try send(from: source, to: target) } catch TablesError.heldBack {}
                 }
             }
-            if Set(try all.map { try $0.progress }).count == 1 { return }
+            if try names.map({ try self[$0].progress }) == before { return }
         }
         Issue.record("the exchange does not end")
+    }
+
+    /// Answers a pause, which the database must have.
+    func resume(_ name: String, keeping rows: KeptRows, sourceLocation: SourceLocation = #_sourceLocation) throws {
+        try #require(try self[name].pauseReason?.contains("--resume") == true, sourceLocation: sourceLocation)
+        try self[name].resume(keeping: rows)
+    }
+
+    /// Deletes all batches of each open database, so that the others need its snapshot.
+    func forgetBatches() throws {
+        for database in databases.values { try database.compact(heldBy: [database.progress]) }
+    }
+
+    /// Checks that no open database is paused, or waits for anything.
+    func expectNoWaiting(sourceLocation: SourceLocation = #_sourceLocation) throws {
+        for name in databases.keys.sorted() {
+            #expect(try self[name].blockedReasons == [], "in \(name)", sourceLocation: sourceLocation)
+        }
     }
 
     func compact() throws {
@@ -116,7 +152,7 @@ final class Computers {
 
     /// Syncs, and checks the result of a query in every open database.
     func expect(_ query: String, _ expected: String, sourceLocation: SourceLocation = #_sourceLocation) throws {
-        try sync()
+        try sync(sourceLocation: sourceLocation)
         for name in databases.keys.sorted() {
             #expect(text(name, query) == expected, "in \(name)", sourceLocation: sourceLocation)
         }
@@ -129,4 +165,12 @@ final class Computers {
         // Notes from before and after a restore are told apart by their time in milliseconds.
         usleep(2_000)
     }
+}
+
+/// Returns the statements that replace a table by a copy with other columns.
+func rebuilding(_ table: String, as columns: String, copying list: String = "*") -> String {
+    """
+    CREATE TABLE new (\(columns)); INSERT INTO new SELECT \(list) FROM \(table); DROP TABLE \(table);
+    ALTER TABLE new RENAME TO \(table);
+    """
 }

@@ -4,12 +4,12 @@ import Testing
 
 /// Migrations that fill a new column from an old one, which a computer edits before it has migrated.
 @Suite struct ConversionTests {
-    private static let schema: String = "CREATE TABLE t (id TEXT PRIMARY KEY, price, title)"
+    private static let schema: String = "CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL, price, title)"
     private static let cents: String = "SELECT quote(cents) FROM t ORDER BY id"
     private static let fill: String = "ALTER TABLE t ADD cents INT DEFAULT 0; UPDATE t SET cents = price * 100;"
     private static let conversion: String = fill + "ALTER TABLE t DROP price"
     private static let rebuild: String = """
-        CREATE TABLE new (id TEXT PRIMARY KEY, title, cents INT);
+        CREATE TABLE new (id TEXT PRIMARY KEY NOT NULL, title, cents INT);
         INSERT INTO new SELECT id, title, price * 100 FROM t; DROP TABLE t; ALTER TABLE new RENAME TO t
         """
 
@@ -37,7 +37,7 @@ import Testing
             let computers = try computers()
             for step in order.split(separator: " ") {
                 switch step {
-                case "sync": try computers.sync()
+                case "sync": try computers.exchange()
                 case "edit": try computers.commit("b", "UPDATE t SET price = \(edit.price) WHERE id = 'k'")
                 default: try computers.commit(String(step), migration)
                 }
@@ -60,9 +60,9 @@ import Testing
         let computers = try computers()
         let isRebuild = migration == Self.rebuild
         try computers.run("a", migration)
-        try computers.sync()
+        try computers.exchange()
         try computers.run("b", "UPDATE t SET price = \(isRebuild ? "NULL" : "0") WHERE id = 'k'")
-        if isSeen { try computers.sync() }
+        if isSeen { try computers.exchange() }
         try computers.run("b", migration)
         try computers.expect(Self.cents, "100 100 300")
         #expect(try lost(computers) == [["k", isRebuild ? .null : 0]])
@@ -71,11 +71,11 @@ import Testing
     @Test func `A write to the new column wins, and only an edit of the old one is listed`() throws {
         let computers = try computers()
         try computers.commit("a", "UPDATE t SET price = 0 WHERE id = 'l'")
-        try computers.sync()
+        try computers.exchange()
         try computers.commit("b", "UPDATE t SET price = 0 WHERE id = 'k'")
         try computers.commit("a", Self.conversion)
         try computers.run("a", "UPDATE t SET cents = 5 WHERE id < 'm'")
-        try computers.sync()
+        try computers.exchange()
         try computers.run("b", Self.conversion)
         try computers.expect(Self.cents, "5 5 300")
         #expect(try lost(computers) == [["k", 0]])
@@ -86,10 +86,10 @@ import Testing
         let computers = try computers()
         let isRebuild = migration == Self.rebuild
         try computers.run("a", "UPDATE t SET price = \(isRebuild ? "NULL" : "0") WHERE id = 'l'")
-        try computers.sync()
+        try computers.exchange()
         try computers.commit("a", migration)
         try computers.run("a", "UPDATE t SET cents = 5 WHERE id < 'm'")
-        try computers.sync()
+        try computers.exchange()
         try computers.run("b", "UPDATE t SET price = \(isRebuild ? "NULL" : "0") WHERE id = 'k'; " + migration)
         try computers.expect(Self.cents, "5 5 300")
         #expect(try lost(computers) == [["k", isRebuild ? .null : 0]])
@@ -98,12 +98,12 @@ import Testing
     @Test func `An edit of a kept column that becomes the default is listed if a write beats it`() throws {
         let computers = try computers()
         try computers.commit("a", "UPDATE t SET price = 0 WHERE id = 'l'")
-        try computers.sync()
+        try computers.exchange()
         try computers.commit("a", Self.fill)
         try computers.commit("b", "UPDATE t SET price = 0 WHERE id = 'k'")
-        try computers.sync()
+        try computers.exchange()
         try computers.run("a", "UPDATE t SET cents = 5 WHERE id < 'm'")
-        try computers.sync()
+        try computers.exchange()
         try computers.run("b", Self.fill)
         try computers.expect(Self.cents, "5 5 300")
         #expect(try lost(computers) == [["k", 0]])
@@ -114,7 +114,7 @@ import Testing
         for name in ["a", "b"] {
             try computers.commit(name, "UPDATE t SET title = '\(name)'")
             try computers.run(name, "ALTER TABLE t ADD token; UPDATE t SET token = '\(name)'; ALTER TABLE t DROP price")
-            try computers.sync()
+            try computers.exchange()
         }
         try computers.expect("SELECT DISTINCT title, token FROM t", "b|a")
     }

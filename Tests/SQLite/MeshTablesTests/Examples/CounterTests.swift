@@ -3,7 +3,7 @@ import Testing
 
 /// Counters in rows that are restored, copied, inserted again, or written by triggers.
 @Suite struct CounterTests {
-    private static let schema: String = "CREATE TABLE t (k TEXT PRIMARY KEY, n INT, v UNIQUE);"
+    private static let schema: String = "CREATE TABLE t (k TEXT PRIMARY KEY NOT NULL, n INT, v);"
     private static let tables: [SharedTable] = [SharedTable("t", counters: ["n"])]
 
     /// Returns two databases with the row `x`, whose counter is 10.
@@ -36,17 +36,6 @@ import Testing
         #expect(try computers["a"].conflicts == [] && computers["b"].conflicts == [])
         for name in ["a", "b"] { try computers.run(name, "UPDATE t SET n = n + 100") }
         try computers.expect("SELECT n FROM t", "\(210 + 2 * step)")
-    }
-
-    @Test func `A row that two computers restore under a new id has its count once`() throws {
-        let computers = try Computers("CREATE TABLE t (k INTEGER PRIMARY KEY, n INT, v)", Self.tables)
-        try computers.run("a", "INSERT INTO t (n, v) VALUES (10, 'old')")
-        try computers.sync()
-        try computers.commit("a", "DELETE FROM t")
-        try computers.run("a", "INSERT INTO t (n, v) VALUES (1, 'other')")
-        try computers.run("b", "UPDATE t SET v = 'new'")
-        try restoreOnBoth(computers)
-        try computers.expect("SELECT * FROM t", "1|1|other 2|10|new")
     }
 
     @Test func `A value of a counter that two computers restore counts once`() throws {
@@ -92,7 +81,7 @@ import Testing
     func `An increment in a detached copy counts or is listed`(wasShared: Bool, increments: (a: Int, b: Int)) throws {
         let computers = try Computers()
         let tables = [SharedTable("t", counters: ["n"])]
-        try computers.run("a", "CREATE TABLE t (id INTEGER PRIMARY KEY, n INT); INSERT INTO t VALUES (1, 5)")
+        try computers.run("a", "CREATE TABLE t (id INT PRIMARY KEY NOT NULL, n INT); INSERT INTO t VALUES (1, 5)")
         if wasShared {
             try computers["a"].share(tables)
             try computers["a"].unshare("t")
@@ -101,6 +90,7 @@ import Testing
         for (name, increment) in [("a", increments.a), ("b", increments.b)] {
             try computers.run(name, "UPDATE t SET n = n + \(increment)")
             try computers[name].share(tables)
+            if wasShared, increment != 0 { try computers.resume(name, keeping: .local) }
         }
         try computers.sync()
         let value = try #require(Int(computers.text("a", "SELECT n FROM t")))
@@ -133,11 +123,12 @@ import Testing
     /// Returns three databases whose triggers count the tasks with a project, of which `b` and `c` have one.
     private func computersWithTask(action: String) throws -> Computers {
         let schema = """
-            \(Self.schema) CREATE TABLE project (id PRIMARY KEY);
-            CREATE TABLE task (id PRIMARY KEY, project REFERENCES project ON DELETE \(action));
-            CREATE TRIGGER i AFTER INSERT ON task BEGIN UPDATE t SET n = n + 1; END;
-            CREATE TRIGGER u AFTER UPDATE ON task WHEN new.project IS NULL BEGIN UPDATE t SET n = n - 1; END;
-            CREATE TRIGGER d AFTER DELETE ON task BEGIN UPDATE t SET n = n - 1; END
+            \(Self.schema) CREATE TABLE project (id PRIMARY KEY NOT NULL);
+            CREATE TABLE task (id PRIMARY KEY NOT NULL, project REFERENCES project ON DELETE \(action));
+            CREATE TRIGGER i AFTER INSERT ON task BEGIN UPDATE t SET n = n + 1 WHERE k = 'x'; END;
+            CREATE TRIGGER u AFTER UPDATE ON task WHEN new.project IS NULL BEGIN
+                UPDATE t SET n = n - 1 WHERE k = 'x'; END;
+            CREATE TRIGGER d AFTER DELETE ON task BEGIN UPDATE t SET n = n - 1 WHERE k = 'x'; END
             """
         let tables = Self.tables + ["project", "task"]
         let computers = try Computers(schema, tables)
@@ -163,48 +154,5 @@ import Testing
         let computers = try computersWithTask(action: "CASCADE")
         try computers["c"].apply(computers["a"].batches(after: computers["c"].progress))
         #expect(try computers["c"].takeNotices().contains { $0.hasSuffix("a count that they maintain may be wrong") })
-    }
-
-    /// Returns two databases in which the row with a key is parked, because `'tea'` equals it.
-    private func computersWithEqualKeys(_ collation: String, _ key: String) throws -> Computers {
-        let computers = try Computers("CREATE TABLE t (k TEXT COLLATE \(collation) PRIMARY KEY, n INT)", Self.tables)
-        try computers.commit("a", "INSERT INTO t VALUES ('\(key)', 2)")
-        try computers.commit("b", "INSERT INTO t VALUES ('tea', 3)")
-        try computers.expect("SELECT * FROM t", "tea|3")
-        return computers
-    }
-
-    @Test(arguments: [("NOCASE", "Tea"), ("RTRIM", "tea ")])
-    func `Deleting a row deletes and lists a parked one with an equal key`(collation: String, key: String) throws {
-        let computers = try computersWithEqualKeys(collation, key)
-        let warnings = try SchemaReview.warnings(for: ["t"], in: computers.path("a"))
-        #expect(warnings.contains { $0.cause == .keyCollation })
-        try computers.run("a", "DELETE FROM t")
-        try computers.expect("SELECT count(*) FROM t", "0")
-        #expect(try computers["a"].conflicts.map { $0.lost.last } == [2])
-    }
-
-    @Test(arguments: [
-        "k TEXT COLLATE NOCASE PRIMARY KEY, n INT", "j, k, n INT, PRIMARY KEY (j, k COLLATE RTRIM)",
-    ])
-    func `The dry run refuses merge rules if keys have a collation, unless the table is shared`(columns: String) throws
-    {
-        let computers = try Computers()
-        try computers.run("a", "CREATE TABLE t (\(columns))")
-        func errors(_ table: SharedTable) throws -> [String] {
-            try SharedDatabase.validationErrors(for: [table], in: computers.path("a")).map { "\($0)" }
-        }
-        for table in Self.tables + [SharedTable("t", sets: ["n"]), SharedTable("t", merges: ["n": "max(a, b)"])] {
-            #expect(try errors(table).map { $0.hasPrefix("values of t.n cannot be merged: keys that are") } == [true])
-        }
-        #expect(try errors("t").isEmpty)
-        try computers["a"].share(Self.tables)
-        #expect(try errors(Self.tables[0]).isEmpty)
-    }
-
-    @Test func `Changing a key brings back the parked row with an equal one`() throws {
-        let computers = try computersWithEqualKeys("NOCASE", "Tea")
-        try computers.run("a", "UPDATE t SET k = 'chai'")
-        try computers.expect("SELECT * FROM t ORDER BY k", "chai|3 Tea|2")
     }
 }

@@ -6,7 +6,7 @@ import Testing
 /// The database is the truth, whatever happens to the files beside it.
 struct FileStateTests {
     private func counting() throws -> Computers {
-        let schema = "CREATE TABLE t (id TEXT PRIMARY KEY, n INT)"
+        let schema = "CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL, n INT)"
         let computers = try Computers(schema, [SharedTable("t", counters: ["n"])])
         try computers.commit("a", "INSERT INTO t VALUES ('x', 0), ('y', 0)")
         try computers.sync()
@@ -120,7 +120,6 @@ struct FileStateTests {
         let (author, path) = (try computers["a"].author, computers.path("a"))
         computers.close("a")
         try FileManager.default.moveItem(atPath: path + "-mesh-pending", toPath: path + "-mesh-journal")
-        try computers["a"].renameFormerJournal()
         #expect(try computers["a"].author == author && !FileManager.default.fileExists(atPath: path + "-mesh-journal"))
         try computers.expect("SELECT n FROM t", "1 1")
     }

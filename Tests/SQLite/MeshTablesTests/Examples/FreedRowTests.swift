@@ -4,7 +4,7 @@ import Testing
 /// Databases that still have a row whose deletion a peer has freed, and that catch up from its snapshot.
 @Suite struct FreedRowTests {
     @Test func `A row that a restored file has inserted in the name of its original is deleted`() throws {
-        let computers = try Computers("CREATE TABLE t (id TEXT PRIMARY KEY)", ["t"])
+        let computers = try Computers("CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL)", ["t"])
         try computers.run("a", "INSERT INTO t VALUES ('k')")
         try computers.copy("a", over: "first")
         _ = try computers["a"].progress
@@ -21,7 +21,9 @@ import Testing
     }
 
     @Test func `A copy of a row from before the sharing is deleted, although the deletion had not seen it`() throws {
-        let (computers, schema) = (try Computers(), "CREATE TABLE t (id TEXT PRIMARY KEY); INSERT INTO t VALUES ('k')")
+        let (computers, schema) = (
+            try Computers(), "CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL); INSERT INTO t VALUES ('k')"
+        )
         for name in ["a", "b"] { try computers.add(name, schema, ["t"]) }
         try computers.copy("b", over: "backup")
         try computers.commit("a", "DELETE FROM t")
@@ -32,21 +34,21 @@ import Testing
         try computers.expect("SELECT count(*) FROM t", "0")
     }
 
-    @Test func `Such a copy does not take the id of a newer row`() throws {
-        let schema = "CREATE TABLE t (id INTEGER PRIMARY KEY, name); INSERT INTO t VALUES (1, 'old')"
+    @Test func `Such a copy does not replace a newer row with its key`() throws {
+        let schema = "CREATE TABLE t (id INT PRIMARY KEY NOT NULL, name); INSERT INTO t VALUES (1, 'old')"
         let computers = try Computers(schema, ["t"])
         try computers.run("a", "DELETE FROM t")
         try computers.sync()
         try computers.compact()
         try computers.add("c", schema, ["t"])
-        try computers.run("a", "INSERT INTO t (name) VALUES ('new')")
+        try computers.run("a", "INSERT INTO t VALUES (1, 'new')")
         try computers["c"].resync(with: computers["a"].snapshot())
         try computers.expect("SELECT * FROM t", "1|new")
     }
 
     @Test func `A deletion reaches a child that its sender has received since`() throws {
         let computers = try Computers(
-            "CREATE TABLE t (id TEXT PRIMARY KEY, parent REFERENCES t ON DELETE CASCADE, note)", ["t"])
+            "CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL, parent REFERENCES t ON DELETE CASCADE, note)", ["t"])
         try computers.run("a", "INSERT INTO t VALUES ('p', NULL, NULL)")
         try computers.sync()
         try computers.commit("a", "DELETE FROM t")
@@ -58,7 +60,8 @@ import Testing
 
     @Test(arguments: ["a", "b"])
     func `A deleted row is listed and restored with its concurrent increments`(name: String) throws {
-        let computers = try Computers("CREATE TABLE w (k PRIMARY KEY, n INT)", [SharedTable("w", counters: ["n"])])
+        let computers = try Computers(
+            "CREATE TABLE w (k PRIMARY KEY NOT NULL, n INT)", [SharedTable("w", counters: ["n"])])
         try computers.run("a", "INSERT INTO w VALUES ('x', 1)")
         try computers.sync()
         try computers.run("b", "UPDATE w SET n = n + 20")

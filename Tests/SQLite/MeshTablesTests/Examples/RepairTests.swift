@@ -3,7 +3,7 @@ import MeshCore
 import MeshTables
 import Testing
 
-/// Finding and repairing divergence, and continuing files of format 1.
+/// Finding and repairing divergence, and opening files of other formats.
 @Suite struct RepairTests {
     private static let released: URL = URL(fileURLWithPath: #filePath)
         .appending(path: "../../../../Stored/57d61206/tables").standardized
@@ -18,7 +18,7 @@ import Testing
         throws
     {
         let computers = try Computers(
-            "CREATE TABLE t (id INT PRIMARY KEY, v); INSERT INTO t VALUES (1, 1), (2, 1)", ["t"])
+            "CREATE TABLE t (id INT PRIMARY KEY NOT NULL, v); INSERT INTO t VALUES (1, 1), (2, 1)", ["t"])
         let (one, other) = (try computers["a"], try computers["b"])
         #expect(try one.digests().tables == other.digests().tables)
         try computers.run("a", sql + "; DELETE FROM mesh_notes")
@@ -35,7 +35,8 @@ import Testing
     @Test(arguments: ["STORED", "VIRTUAL"]) func `Digests include generated columns`(kind: String) throws {
         let computers = try Computers()
         for (name, factor) in [("a", 2), ("b", 2), ("c", 3)] {
-            try computers.add(name, "CREATE TABLE t (id INT PRIMARY KEY, v, g AS (v * \(factor)) \(kind))", ["t"])
+            try computers.add(
+                name, "CREATE TABLE t (id INT PRIMARY KEY NOT NULL, v, g AS (v * \(factor)) \(kind))", ["t"])
         }
         try computers.run("a", "INSERT INTO t VALUES (1, 1)")
         try computers.expect("SELECT v FROM t", "1")
@@ -44,7 +45,7 @@ import Testing
     }
 
     @Test func `A replica that has deleted a resent row answers with the deletion`() throws {
-        let computers = try Computers("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1)", ["t"])
+        let computers = try Computers("CREATE TABLE t (id INT PRIMARY KEY NOT NULL); INSERT INTO t VALUES (1)", ["t"])
         let (one, other) = (try computers["a"], try computers["b"])
         try computers.commit("a", "DELETE FROM t")
         let stamp = computers.text("a", "SELECT max(stamp) FROM mesh_log")
@@ -54,39 +55,32 @@ import Testing
         try computers.expect("SELECT count(*) FROM t", "0")
     }
 
-    @Test func `Files of format 1 continue with their unsent changes, conflicts and parked rows`() throws {
+    @Test func `Files of format 1 with a refused schema pause, and keep their rows and conflicts`() throws {
         let computers = try Computers()
-        for name in ["a", "b"] {
-            try Data(contentsOf: Self.released.appending(path: "\(name).db")).write(
-                to: URL(fileURLWithPath: computers.path(name)))
-            #expect(try computers[name].sharedTables == ["notes", "events"])
-        }
-        try computers.expect(
-            "SELECT id, title, hits FROM notes ORDER BY id",
-            "1|whole milk|117 2|rye bread|0 5|twin|0 6|in the channel|0 7|unsent at a|0")
-        try computers.expect("SELECT id FROM events ORDER BY id", "opened unsent at b")
+        try Data(contentsOf: Self.released.appending(path: "a.db")).write(to: URL(fileURLWithPath: computers.path("a")))
+        let before = computers.text("a", "SELECT * FROM notes")
+        #expect(try computers["a"].pauseReason?.contains("notes.id: SQLite chooses the ids") == true)
+        #expect(try computers["a"].sharedTables == ["notes", "events"])
+        #expect(computers.text("a", "SELECT * FROM notes") == before)
         #expect(try computers["a"].conflicts.map { "\($0)" } == ["notes 1: title was also 'oat milk'"])
-        try computers.run(
-            "a",
-            "DELETE FROM notes WHERE id = 5; UPDATE notes SET hits = hits + 1000, tags = '[\"vegan\"]' WHERE id = 1")
-        try computers.run("b", "UPDATE notes SET hits = hits + 1, tags = '[\"dairy\",\"new\",\"vegan\"]' WHERE id = 1")
-        try computers.expect(
-            "SELECT * FROM notes WHERE id IN (1, 4, 5)", "1|whole milk|1118|[\"new\",\"vegan\"]|9 4|twin|0|[]|0")
+        #expect(try computers["a"].parkedRows.map { $0.row[1] } == ["twin"])
+        try computers.commit("a", "UPDATE notes SET hits = hits + 1000 WHERE id = 1")
+        #expect(computers.text("a", "SELECT hits FROM notes WHERE id = 1") == "1017")
     }
 
     @Test func `A snapshot of format 1 is read`() throws {
         let computers = try Computers()
         try computers.add(
-            "a", "CREATE TABLE pages (id INTEGER PRIMARY KEY, title TEXT UNIQUE, hits, tags, best)",
+            "a", "CREATE TABLE pages (id INT PRIMARY KEY NOT NULL, title TEXT, hits, tags, best)",
             [SharedTable("pages", counters: ["hits"], sets: ["tags"], merges: ["best": "max(a, b)"])])
         try computers["a"].resync(with: Bytes(Array(Data(contentsOf: Self.released.appending(path: "snapshot")))))
-        try computers.expect("SELECT * FROM pages", "1|index|7|[\"b\",\"c\"]|9 3|about|0|[]|0")
+        try computers.expect("SELECT * FROM pages", "1|index|7|[\"b\",\"c\"]|9 2|about|0|[]|0 3|about|0|[]|0")
         #expect(try computers["a"].blockedReasons == ["the table events"])
     }
 
     @Test func `A file of a newer format is refused`() throws {
-        let computers = try Computers("CREATE TABLE t (id PRIMARY KEY)", ["t"])
-        try computers.run("a", "UPDATE mesh_state SET value = 5 WHERE name = 'format'")
-        #expect(throws: TablesError.newerFormat(5)) { try SharedDatabase(computers.path("a")) }
+        let computers = try Computers("CREATE TABLE t (id PRIMARY KEY NOT NULL)", ["t"])
+        try computers.run("a", "UPDATE mesh_state SET value = 6 WHERE name = 'format'")
+        #expect(throws: TablesError.newerFormat(6)) { try SharedDatabase(computers.path("a")) }
     }
 }

@@ -7,11 +7,10 @@ import Testing
 ///
 /// `MESH_TABLE_RUNS` sets the number of runs.
 struct FirstExchangeTests {
-    private static let runCount = ProcessInfo.processInfo.environment["MESH_TABLE_RUNS"].flatMap { UInt64($0) } ?? 2
+    private static let runCount = ProcessInfo.processInfo.environment["MESH_TABLE_RUNS"].flatMap { UInt64($0) } ?? 6
 
-    /// In seed 46 a journal is lost while it holds a first share, and in the others a snapshot brings late children.
-    @Test(arguments: Set(1...runCount).union([24, 46, 48, 106]).sorted(), [false, true])
-    func `Every row arrives in order, and every write reaches the row that it meant`(seed: UInt64, keepsAuthors: Bool)
+    @Test(arguments: 1...runCount, [false, true])
+    func `Every row arrives, and every write reaches the row that it meant`(seed: UInt64, keepsAuthors: Bool)
         throws
     {
         let run = try FirstExchangeRun(seed: seed)
@@ -29,8 +28,7 @@ struct FirstExchangeTests {
         try run.computers.expect("SELECT count(*) FROM mesh_log", "0")
     }
 
-    /// In seed 12 a renumbered copy gets a child, and in 48 the parent of rows that wait is deleted.
-    @Test(arguments: Set(1...runCount / 2 + 1).union([12, 48]).sorted(), [false, true])
+    @Test(arguments: 1...runCount, [false, true])
     func `So it is if the rows arrive before their tables are shared`(seed: UInt64, keepsAuthors: Bool) throws {
         let run = try FirstExchangeRun(seed: seed)
         run.keepsAuthors = keepsAuthors
@@ -45,7 +43,7 @@ struct FirstExchangeTests {
 
     @Test(arguments: [false, true]) func `No slice has many more rows than the pace asks for`(isSnapshot: Bool) throws {
         let computers = try Computers()
-        let schema = "CREATE TABLE t (id INTEGER PRIMARY KEY, boss INT REFERENCES t)"
+        let schema = "CREATE TABLE t (id INT PRIMARY KEY NOT NULL, boss INT REFERENCES t)"
         // Each row refers to one with a higher id.
         try computers.run(
             "a",
@@ -75,7 +73,7 @@ struct FirstExchangeTests {
     @Test(arguments: [false, true]) func `No transaction stores or deletes more than one part`(isSnapshot: Bool) throws
     {
         let computers = try Computers()
-        for name in ["a", "b"] { try computers.run(name, "CREATE TABLE t (id INT PRIMARY KEY, body)") }
+        for name in ["a", "b"] { try computers.run(name, "CREATE TABLE t (id INT PRIMARY KEY NOT NULL, body)") }
         try computers.run(
             "a",
             """
@@ -112,23 +110,23 @@ struct FirstExchangeTests {
         }
     }
 
-    @Test(arguments: [false, true]) func `An old copy does not displace the rows that have taken its ids`(isFreed: Bool)
+    @Test(arguments: [false, true]) func `An old copy does not displace the rows that have its keys`(isFreed: Bool)
         throws
     {
         let computers = try Computers()
-        let fill = "INSERT INTO t (label) VALUES ('x'), ('y'), ('z')"
-        try computers.run("a", "CREATE TABLE t (id INTEGER PRIMARY KEY, label); \(fill)")
+        let fill = "INSERT INTO t VALUES (1, 'x'), (2, 'y'), (3, 'z')"
+        try computers.run("a", "CREATE TABLE t (id INT PRIMARY KEY NOT NULL, label); \(fill)")
         try computers.copy("a", over: "b")
         let a = try computers["a"]
         try a.share(["t"])
         let shared = try a.progress
-        try computers.commit("a", "DELETE FROM t; INSERT INTO t (label) VALUES ('p'), ('q'), ('r')")
+        try computers.commit("a", "DELETE FROM t; INSERT INTO t VALUES (1, 'p'), (2, 'q'), (3, 'r')")
         try a.compact(heldBy: [isFreed ? a.progress : shared])
         let b = try computers["b"]
         (b.worksInSlices, b.pace.rowCount, b.pace.pause) = (true, 1, { count, _ in count })
         try b.share(["t"])
         try b.resync(with: a.snapshot())
-        try computers.expect("SELECT * FROM t", "1|p 2|q 3|r")
+        try computers.expect("SELECT * FROM t ORDER BY id", "1|p 2|q 3|r")
     }
 }
 
@@ -136,10 +134,9 @@ private final class FirstExchangeRun {
     let computers: Computers
     private let seed: UInt64
     private var draws: UInt64 = 0
-    /// Without `AUTOINCREMENT`, SQLite itself reuses the ids of deleted rows.
     private var deletes: Bool { seed % 2 == 0 }
     var hasCopy: Bool { seed % 3 == 0 }
-    /// Whether no side files are lost, after which a database is another author, whose rows have their own order.
+    /// Whether no side files are lost, after which a database is another author.
     var keepsAuthors: Bool = false
     private var started: Set<String> = []
     /// How many more writes and kills may happen.
@@ -147,7 +144,6 @@ private final class FirstExchangeRun {
     /// By label: the hits of each person that is not deleted, and the person of each note.
     private var people: [String: Int] = [:]
     private var notes: [String: String] = [:]
-    private var meanings: [String: Substring] = [:]
     private static let kill = TablesError.noTable("a process that is killed")
 
     init(seed: UInt64) throws { (computers, self.seed) = (try Computers(seed: seed), seed) }
@@ -158,14 +154,14 @@ private final class FirstExchangeRun {
     }
 
     func fill(_ name: String, count: Int) throws {
-        let id = "id INTEGER PRIMARY KEY \(deletes ? "AUTOINCREMENT" : "")"
+        let id = "id INT PRIMARY KEY NOT NULL"
         try computers.run(
             name,
             """
             CREATE TABLE notes (\(id), label TEXT, person INT REFERENCES people ON DELETE CASCADE, meant TEXT);
             CREATE TABLE people (
-                \(id), label TEXT UNIQUE, boss INT REFERENCES people ON DELETE SET NULL, meant TEXT, hits INT);
-            CREATE TABLE stars (person INT PRIMARY KEY REFERENCES people ON DELETE CASCADE, meant TEXT)
+                \(id), label TEXT, boss INT REFERENCES people ON DELETE SET NULL, meant TEXT, hits INT);
+            CREATE TABLE stars (person INT PRIMARY KEY NOT NULL REFERENCES people ON DELETE CASCADE, meant TEXT)
             """)
         for _ in 0..<3 * count { try write(at: name, actions: 4) }
     }
@@ -176,20 +172,22 @@ private final class FirstExchangeRun {
         let action = known.isEmpty ? 0 : choice
         let (person, other) = known.isEmpty ? ("", "") : (known[draw(known.count)], known[draw(known.count)])
         let id = "(SELECT id FROM people WHERE label = '\(person)')"
+        // No two rows get the same id, and the ids are not in the order of their insertion.
+        let newID = draws * 7_919 % 100_003
         let sql: String
         switch action {
         case 0:
-            sql = "INSERT INTO people (label, hits) VALUES ('\(label)', 0)"
+            sql = "INSERT INTO people (id, label, hits) VALUES (\(newID), '\(label)', 0)"
             people[label] = 0
         case 1:
-            sql = "INSERT INTO notes (label, person, meant) VALUES ('\(label)', \(id), '\(person)')"
+            sql = "INSERT INTO notes VALUES (\(newID), '\(label)', \(id), '\(person)')"
             notes[label] = person
         case 2: sql = "UPDATE people SET boss = \(id), meant = '\(person)' WHERE label = '\(other)'"
         case 3: sql = "INSERT OR IGNORE INTO stars VALUES (\(id), '\(person)')"
         case 4, 5:
             sql = "UPDATE people SET hits = hits + 1 WHERE label = '\(person)'"
             people[person]? += 1
-        case 6: sql = "INSERT INTO people (label) VALUES ('\(label)'); DELETE FROM people WHERE label = '\(label)'"
+        case 6: sql = "INSERT INTO people (id) VALUES (\(newID)); DELETE FROM people WHERE id = \(newID)"
         case _:
             sql = "DELETE FROM people WHERE label = '\(person)'"
             people[person] = nil
@@ -197,16 +195,7 @@ private final class FirstExchangeRun {
         try computers.run(name, "PRAGMA foreign_keys = ON; \(sql)")
     }
 
-    private func look(at name: String) {
-        for row in computers.text(name, "SELECT id, label FROM people").split(separator: " ") {
-            let cells = row.split(separator: "|")
-            let earlier = meanings.updateValue(cells[1], forKey: "\(name) \(cells[0])")
-            #expect(earlier == nil || earlier == cells[1], "the id \(cells[0]) in \(name)")
-        }
-    }
-
     private func pause(_ name: String) throws(TablesError) {
-        look(at: name)
         guard budget > 0, draw(3) == 0 else { return }
         budget -= 1
         guard draw(6) > 0 else { throw Self.kill }
@@ -242,10 +231,6 @@ private final class FirstExchangeRun {
                 if hasSentChanges { continue }
                 // If a first share starts again, the writes so far are from before the sharing, and a copy may win.
                 if isSharing, hasCopy { continue }
-                // Nor is the id of a row known that was deleted by then.
-                if isSharing {
-                    meanings = meanings.filter { !$0.key.hasPrefix(name) || people[String($0.value)] != nil }
-                }
                 for suffix in Replica.sidecars {
                     try? FileManager.default.removeItem(atPath: computers.path(name) + suffix)
                 }
@@ -266,7 +251,6 @@ private final class FirstExchangeRun {
                 let snapshot = try attached(source) { try $0.snapshot() }
                 try attached(target) { try $0.resync(with: snapshot) }
             }
-            look(at: target)
         }
         Issue.record("the exchange does not end")
     }
@@ -284,14 +268,6 @@ private final class FirstExchangeRun {
         try computers.expect("SELECT label, hits FROM people ORDER BY 1", hits.joined(separator: " "))
         let kept = notes.filter { people[$0.value] != nil }.keys.sorted()
         try computers.expect("SELECT label FROM notes ORDER BY 1", kept.joined(separator: " "))
-        // A label is the name of a machine and a number that grows.
-        for table in ["people", "notes"] where keepsAuthors {
-            let reordered = """
-                SELECT x.label, y.label FROM \(table) AS x JOIN \(table) AS y ON x.id < y.id
-                WHERE substr(x.label, 1, 1) = substr(y.label, 1, 1) AND substr(x.label, 2) + 0 > substr(y.label, 2) + 0
-                """
-            try computers.expect(reordered, "")
-        }
         for (table, column) in [("notes", "person"), ("stars", "person"), ("people", "boss")] {
             let query = """
                 SELECT * FROM \(table) AS t WHERE \(column) NOT NULL

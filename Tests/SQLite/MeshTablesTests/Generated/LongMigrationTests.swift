@@ -36,6 +36,8 @@ struct LongMigrationTests {
             stored = rows
         }
         let database = try run.computers["a"]
+        // A migration of more rows is followed on a copy.
+        database.pace.rowLimit = 2 * database.pace.rowCount
         database.pace.pause = { count, _ in
             measure()
             return count
@@ -50,7 +52,7 @@ struct LongMigrationTests {
     @Test func `The batches of a new column leave the log in slices`() throws {
         let run = try LongMigrationRun(seed: 0)
         try run.computers.compact()
-        try run.migrate(kind: 4)
+        try run.migrate(kind: 1)
         try run.check()
         let size = { [unowned run] in Int(run.computers.text("a", "SELECT sum(length(batch)) FROM mesh_log")) ?? 0 }
         var sizes = [size()]
@@ -64,19 +66,6 @@ struct LongMigrationTests {
         sizes.append(size())
         #expect(sizes[0] > 3_000 && sizes.last == 0)
         #expect(zip(sizes, sizes.dropFirst()).allSatisfy { $0 - $1 <= 1_000 }, "\(sizes)")
-    }
-
-    @Test func `A row that takes the id of another during a scan does not get its concurrent writes`() throws {
-        let run = try LongMigrationRun(seed: 0)
-        let computers = run.computers
-        try computers.commit("b", "UPDATE people SET hits = 99 WHERE id = 40")
-        try run.migrate(kind: 3)
-        var statements = ["DELETE FROM people WHERE id = 40; INSERT INTO people (label, hits) VALUES ('p40', 0)"]
-        try computers["a"].pace.pause = { [unowned computers] count, _ in
-            if let sql = statements.popLast() { #expect(throws: Never.self) { try computers.run("a", sql) } }
-            return count
-        }
-        try computers.expect("SELECT id, hits FROM people WHERE label = 'p40'", "40|0")
     }
 }
 
@@ -92,12 +81,15 @@ private final class LongMigrationRun {
     private var added: [String] = []
     /// The migrations that `b` has yet to run.
     private var migrations: [String] = []
+    /// Whether `a` has rebuilt a table since Mesh last finished following it, and has then written without triggers.
+    private var isRebuilt = false
+    private var hasUnnotedWrites = false
 
     init(seed: UInt64) throws {
         (computers, self.seed) = (try Computers(seed: seed), seed)
         let schema = """
-            CREATE TABLE people (id INTEGER PRIMARY KEY, label TEXT UNIQUE, hits INT);
-            CREATE TABLE notes (id INTEGER PRIMARY KEY, person INT REFERENCES people)
+            CREATE TABLE people (id INT PRIMARY KEY NOT NULL, label TEXT, hits INT);
+            CREATE TABLE notes (id INT PRIMARY KEY NOT NULL, person INT REFERENCES people)
             """
         try computers.run("plain", schema)
         for name in ["a", "b"] {
@@ -107,8 +99,8 @@ private final class LongMigrationRun {
         try run(
             """
             WITH RECURSIVE s(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s WHERE i < 40)
-            INSERT INTO people (label, hits) SELECT 'p' || i, 0 FROM s;
-            INSERT INTO notes (person) SELECT id FROM people WHERE id <= 10
+            INSERT INTO people SELECT i, 'p' || i, 0 FROM s;
+            INSERT INTO notes SELECT id, id FROM people WHERE id <= 10
             """)
         try computers.sync()
     }
@@ -123,24 +115,28 @@ private final class LongMigrationRun {
     /// The first ten people have notes, and stay.
     func write() throws {
         let id = 11 + draw(32)
+        // Without triggers, a NULL in a new column would count as its default, and lose against the peer's backfill.
+        let cells = String(repeating: ", 'r\(draws)'", count: added.count)
         let statements = [
-            "INSERT INTO people (label, hits) VALUES ('n\(draws)', 1)",
-            "INSERT OR REPLACE INTO people (label, hits) VALUES ('p\(id)', 2)",
-            "UPDATE OR REPLACE people SET label = 'p\(id)' WHERE id = \(1 + draw(40)) AND id > 10",
+            "INSERT INTO people (id, label, hits) VALUES (\(100 + draws), 'n\(draws)', 1)",
+            "INSERT OR REPLACE INTO people VALUES (\(id), 'p\(id)', 2\(cells))",
+            "UPDATE OR REPLACE people SET id = \(id) WHERE id = \(1 + draw(40)) AND id > 10",
             "UPDATE people SET hits = hits + 1 WHERE id = \(id)",
             "UPDATE people SET \(added.last ?? "label") = 'v\(draws)' WHERE id = \(id)",
             "UPDATE people SET id = \(-Int(draws)) WHERE id = \(id)",
             "DELETE FROM people WHERE id = \(id)",
-            "INSERT INTO notes (person) VALUES (\(1 + draw(10)))",
+            "INSERT INTO notes VALUES (\(100 + draws), \(1 + draw(10)))",
         ]
         try run(statements[draw(statements.count)])
+        if isRebuilt { hasUnnotedWrites = true }
     }
 
     func migrate(kind: Int? = nil) throws {
         let (choice, name) = (draw(Self.migrationCount), "c\(draws)")
         func rebuild(adding fill: String?) -> String {
+            isRebuilt = true
             if fill != nil { added.append(name) }
-            let columns = (["id INTEGER PRIMARY KEY, label TEXT UNIQUE, hits INT"] + added).joined(separator: ", ")
+            let columns = (["id INT PRIMARY KEY NOT NULL, label TEXT, hits INT"] + added).joined(separator: ", ")
             return """
                 CREATE TABLE copy (\(columns)); INSERT INTO copy SELECT *\(fill.map { ", \($0)" } ?? "") FROM people;
                 DROP TABLE people; ALTER TABLE copy RENAME TO people
@@ -181,7 +177,9 @@ private final class LongMigrationRun {
                 return count
             }
             do {
-                return _ = try database.progress
+                // Any other pause makes the next exchange fail.
+                while try database.pauseReason != nil, hasUnnotedWrites { try database.resume(keeping: .local) }
+                return (isRebuilt, hasUnnotedWrites) = (false, false)
             } catch {
                 guard error == Self.kill else { throw error }
                 if draw(2) == 0 { computers.close(name) }
@@ -190,9 +188,13 @@ private final class LongMigrationRun {
     }
 
     func check() throws {
-        // The peer that has not migrated yet gets all changes of the other columns.
+        // The peer that has not migrated yet gets all changes of the other columns, unless one was dropped.
         let common = "SELECT id, label, hits FROM people ORDER BY id"
-        try computers.expect(common, computers.text("plain", common))
+        if migrations.contains(where: { $0.contains("DROP COLUMN") }) {
+            try computers.exchange()
+        } else {
+            try computers.expect(common, computers.text("plain", common))
+        }
         for sql in migrations { try computers.commit("b", sql) }
         migrations = []
         for table in ["people", "notes"] {

@@ -154,23 +154,14 @@ struct LosingValueTests {
         #expect(try lost(computers, "a") == "" && computers["a"].conflicts == [] && computers["b"].conflicts.count == 1)
     }
 
-    @Test func `The table of lost values follows a rename and a new id, and is written again after a drop`() throws {
-        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY, note)", ["t"])
-        try computers.add("c", "CREATE TABLE t (id INTEGER PRIMARY KEY, note)", ["t"])
-        try computers.commit("c", "INSERT INTO t (note) VALUES ('other')")
-        computers.close("c")
-        try computers.commit("a", "INSERT INTO t (note) VALUES ('first')")
-        try computers.sync()
+    @Test func `The table of lost values follows a rename, and is written again after a drop`() throws {
+        let computers = try pair()
         for name in ["a", "b"] { try computers.commit(name, "UPDATE t SET note = '\(name)'") }
         try computers.sync()
-        #expect(lost(computers, "a") == "t|1|note|a")
-        _ = try computers["c"]
-        try computers.sync()
-        let id = computers.text("a", "SELECT id FROM t WHERE note = 'b'")
-        #expect(id != "1" && lost(computers, "a") == "t|\(id)|note|a")
+        #expect(lost(computers, "a") == "t|u|note|a")
         for change in ["ALTER TABLE t RENAME note TO text", "DROP TABLE mesh_lost_values"] {
             try computers.commit("a", change)
-            #expect(lost(computers, "a") == "t|\(id)|text|a")
+            #expect(lost(computers, "a") == "t|u|text|a")
         }
     }
 
@@ -191,15 +182,18 @@ struct LosingValueTests {
         #expect(throws: TablesError.noColumn(table: "t", column: "missing")) { try computers["a"].share([table]) }
     }
 
-    /// In this seed, a value from before the sharing loses, and its author then replaces the winner.
-    @Test func `A write does not end the conflict of a first value`() {
-        var campaign = SyncCampaign(seeds: 104..<105, folder: SyncRun.temporaryFolder())
-        campaign.run { _ in }
-        #expect(campaign.reports(attemptLimit: 0).isEmpty && campaign.invalidSeeds.isEmpty)
+    @Test func `A write does not end the conflict of a first value`() throws {
+        let computers = try Computers()
+        try computers.add("a", Self.schema + "; INSERT INTO t (url, note) VALUES ('u', 'first')", ["t"])
+        try computers.add("b", Self.schema, ["t"])
+        try computers.commit("b", "INSERT INTO t (url, note) VALUES ('u', 'winner')")
+        try computers.sync()
+        try computers.run("a", "UPDATE t SET note = 'later'")
+        try computers.expect("SELECT lost_value FROM mesh_lost_values", "first")
     }
 
     @Test func `Restoring a deleted row does not overwrite a newer one`() throws {
-        let computers = try Computers("CREATE TABLE t (id TEXT PRIMARY KEY, note)", ["t"])
+        let computers = try Computers("CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL, note)", ["t"])
         try computers.commit("a", "INSERT INTO t VALUES ('u', 'old')")
         try computers.sync()
         try computers.commit("a", "UPDATE t SET note = 'edited'")
@@ -214,21 +208,6 @@ struct LosingValueTests {
         try computers.expect("SELECT group_concat(note) FROM (SELECT note FROM t ORDER BY id)", "edited,fresh")
     }
 
-    @Test func `An unshared row is not restored under a parent that has taken the id of its own`() throws {
-        let computers = try Computers(
-            "CREATE TABLE t (id INTEGER PRIMARY KEY, note); CREATE TABLE local (t REFERENCES t ON DELETE CASCADE)",
-            ["t"])
-        try computers.commit("a", "INSERT INTO t (note) VALUES ('old')")
-        try computers.sync()
-        try computers.commit("b", "INSERT INTO local VALUES (1)")
-        try computers.commit("a", "DELETE FROM t")
-        try computers.sync()
-        try computers.commit("b", "INSERT INTO t (note) VALUES ('unrelated')")
-        let conflict = try #require(try computers["b"].conflicts.first)
-        #expect(throws: TablesError.self) { try computers["b"].restore(conflict) }
-        #expect(computers.text("b", "SELECT count(*) FROM local") == "0")
-    }
-
     @Test(arguments: [false, true]) func `An unshared row that a remote deletion removes can be restored`(
         isUnlisted: Bool
     ) throws {
@@ -241,21 +220,6 @@ struct LosingValueTests {
         for conflict in try computers["b"].conflicts { try computers["b"].restore(conflict) }
         #expect(computers.text("b", "SELECT * FROM local") == (isUnlisted ? "" : "u|the only copy"))
         #expect(lost(computers, "b") == "")
-    }
-
-    @Test func `A full list discards its oldest conflicts, and says how many`() throws {
-        let computers = try pair()
-        let rows = "WITH n(i) AS (SELECT 1 UNION SELECT i + 1 FROM n WHERE i < 10002) SELECT 'u', i FROM n"
-        try computers.commit("b", "INSERT INTO local \(rows)")
-        try computers.commit("a", "DELETE FROM t")
-        try computers.sync()
-        let database = try computers["b"]
-        let query = "SELECT count(*), min(0 + lost_value) FROM mesh_lost_values WHERE column_name = 'body'"
-        #expect(try computers.text("b", query) == "10000|3" && database.discardedConflictCount == 2)
-        #expect(database.takeNotices().contains { $0.contains("the oldest 2 were discarded") })
-        #expect(try database.conflictCount == database.conflicts.count)
-        try database.dismissAll()
-        #expect(try lost(computers, "b") == "" && database.discardedConflictCount == 0 && database.conflictCount == 0)
     }
 
     @Test func `The conflicts of format 2 get their values, unless they had ended`() throws {

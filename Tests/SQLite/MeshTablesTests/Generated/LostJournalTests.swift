@@ -15,16 +15,15 @@ struct LostJournalTests {
             draws += 1
             return Int(Random(seed: seed << 20 | draws).bits(1) % UInt64(count))
         }
-        let key = ["INT PRIMARY KEY", "INTEGER PRIMARY KEY", "INTEGER PRIMARY KEY AUTOINCREMENT"][draw(3)]
-        let schema = "CREATE TABLE t (id \(key), v, n INT, s DEFAULT '[]')"
+        let key = ["INT", "TEXT"][draw(2)]
+        let schema = "CREATE TABLE t (id \(key) PRIMARY KEY NOT NULL, v, n INT, s DEFAULT '[]')"
         let computers = try Computers(schema, [SharedTable("t", counters: ["n"], sets: seed % 3 == 0 ? ["s"] : [])])
         try computers.run("plain", schema)
         var history: [String] = [schema]
         func write() throws {
             let id = 1 + draw(2)
-            let newID = key.contains("INTEGER") && draw(2) == 0 ? "NULL" : "\(id)"
             let sql = [
-                "INSERT OR IGNORE INTO t (id, v, n) VALUES (\(newID), 0, \(draw(2)))",
+                "INSERT OR IGNORE INTO t (id, v, n) VALUES (\(id), 0, \(draw(2)))",
                 "DELETE FROM t WHERE id = \(id)", "UPDATE t SET v = 1 - v WHERE id = \(id)",
                 "UPDATE t SET n = n + \(draw(2) == 0 ? 5 : -5) WHERE id = \(id)",
                 "UPDATE OR IGNORE t SET id = \(3 - id) WHERE id = \(id)",

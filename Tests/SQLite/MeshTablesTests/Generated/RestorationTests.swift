@@ -8,20 +8,17 @@ import Testing
 /// Each note and each local row names its item. `MESH_TABLE_RUNS` sets the number of runs.
 struct RestorationTests {
     private static let runCount = ProcessInfo.processInfo.environment["MESH_TABLE_RUNS"].flatMap { UInt64($0) } ?? 30
-    private static let keys = ["TEXT PRIMARY KEY NOT NULL", "INTEGER PRIMARY KEY", "INTEGER PRIMARY KEY AUTOINCREMENT"]
-    /// In 79 and 97, a deleted row's id is the former id of a renumbered one; in 178, an orphan would get a parent.
-    private static let seeds = Set(1...runCount).union([79, 97, 178]).sorted()
 
-    @Test(arguments: seeds)
+    @Test(arguments: 1...runCount)
     func `A restore changes no newer item, and attaches no row to another one`(seed: UInt64) throws {
         var draws: UInt64 = 0
         func draw(_ count: Int) -> Int {
             draws += 1
             return Int(Random(seed: seed << 20 | draws).bits(1) % UInt64(count))
         }
-        let (computers, names, hasTextKey) = (try Computers(seed: seed), ["a", "b"], seed % 3 == 0)
+        let (computers, names, reusesKeys) = (try Computers(seed: seed), ["a", "b"], seed % 3 > 0)
         let schema = """
-            CREATE TABLE t (id \(Self.keys[Int(seed % 3)]), item, note);
+            CREATE TABLE t (id PRIMARY KEY NOT NULL, item, note);
             CREATE TABLE local (t REFERENCES t ON DELETE CASCADE, item)
             """
         for name in names { try computers.add(name, schema, ["t"]) }
@@ -32,7 +29,7 @@ struct RestorationTests {
             let row = "id = (SELECT \(["min", "max"][draw(2)])(id) FROM t)"
             switch draw(12) {
             case 0, 1:
-                let key = hasTextKey ? "'k\(draw(2))'" : "NULL"
+                let key = reusesKeys ? "'k\(draw(2))'" : "\(step)"
                 try computers.commit(name, "INSERT OR IGNORE INTO t VALUES (\(key), \(step), 'new')")
             case 2...4: try computers.commit(name, "UPDATE t SET note = item || '-\(step)' WHERE \(row)")
             case 5, 6: try computers.commit(name, "PRAGMA foreign_keys = ON; DELETE FROM t WHERE \(row)")
@@ -54,9 +51,9 @@ struct RestorationTests {
         try computers.expect(everything, computers.text("a", everything))
     }
 
-    @Test(arguments: keys) func `A value can be restored after its deleted row`(key: String) throws {
-        let computers = try Computers("CREATE TABLE t (id \(key), item, note)", ["t"])
-        try computers.commit("a", "INSERT INTO t VALUES (\(key.hasPrefix("TEXT") ? "'k'" : "NULL"), 1, 'new')")
+    @Test func `A value can be restored after its deleted row`() throws {
+        let computers = try Computers("CREATE TABLE t (id PRIMARY KEY NOT NULL, item, note)", ["t"])
+        try computers.commit("a", "INSERT INTO t VALUES ('k', 1, 'new')")
         try computers.sync()
         for name in ["a", "b"] { try computers.commit(name, "UPDATE t SET note = '\(name)'") }
         try computers.sync()
@@ -68,7 +65,7 @@ struct RestorationTests {
     }
 
     private func restore(_ conflict: Conflict, listedAt step: Int, on name: String, of computers: Computers) throws {
-        // A key that the application chooses names the same thing when it is used again, so a cell may be restored.
+        // A text key names the same thing when it is used again, so a cell may be restored.
         let isOwnCell = conflict.column == nil ? "0" : "typeof(id) = 'text'"
         let newer = "SELECT item, note FROM t WHERE item > \(step) AND NOT \(isOwnCell) ORDER BY item"
         let strays = "SELECT count(*) FROM local JOIN t ON id = t WHERE local.item != t.item AND typeof(id) != 'text'"

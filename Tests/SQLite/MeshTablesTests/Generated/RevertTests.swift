@@ -7,7 +7,7 @@ import Testing
 struct RevertTests {
     private static let runCount = ProcessInfo.processInfo.environment["MESH_TABLE_RUNS"].flatMap { UInt64($0) } ?? 30
 
-    /// Ids and unique names collide before and after the backup, and one machine or both go back to it.
+    /// Both machines write before and after the backup, and one machine or both go back to it.
     @Test(arguments: 1...runCount) func `All machines get the rows of the backup, which keep their unshared children`(
         seed: UInt64
     ) throws {
@@ -17,8 +17,8 @@ struct RevertTests {
             return Int(Random(seed: seed << 20 | draws).bits(1) % UInt64(count))
         }
         let schema = """
-            CREATE TABLE t (id INTEGER PRIMARY KEY AUTOINCREMENT, label TEXT, name UNIQUE, n INT);
-            CREATE TABLE child (label TEXT PRIMARY KEY, parent INT REFERENCES t ON DELETE CASCADE);
+            CREATE TABLE t (id INT PRIMARY KEY NOT NULL, label TEXT, name, n INT);
+            CREATE TABLE child (label TEXT PRIMARY KEY NOT NULL, parent INT REFERENCES t ON DELETE CASCADE);
             CREATE TABLE local (label TEXT, parent INT REFERENCES t ON DELETE CASCADE)
             """
         let computers = try Computers(schema, [SharedTable("t", counters: ["n"]), "child"])
@@ -31,13 +31,13 @@ struct RevertTests {
                 let (label, action) = labels.isEmpty ? ("", 0) : (labels[draw(labels.count)], draw(6 + exchanges))
                 let new = "FROM t WHERE label = 'r\(step)'"
                 let insertion = """
-                    INSERT OR IGNORE INTO t (label, name, n) VALUES ('r\(step)', \(draw(8)), 1);
+                    INSERT INTO t VALUES (\(step), 'r\(step)', \(draw(8)), 1);
                     INSERT INTO child SELECT label, id \(new); INSERT INTO local SELECT label, id \(new)
                     """
                 switch action {
                 case 0..<3: try computers.commit(name, insertion)
                 case 3: try computers.commit(name, "UPDATE t SET n = n + 1 WHERE label = '\(label)'")
-                case 4: try computers.commit(name, "UPDATE OR IGNORE t SET name = \(draw(8)) WHERE label = '\(label)'")
+                case 4: try computers.commit(name, "UPDATE t SET name = \(draw(8)) WHERE label = '\(label)'")
                 case 5:
                     try computers.commit(name, "PRAGMA foreign_keys = ON; DELETE FROM t WHERE label = '\(label)'")
                     deleted.insert(label)
@@ -55,8 +55,7 @@ struct RevertTests {
             return Set(computers.text(name, query).split(separator: " ").filter(saved.contains).map(String.init))
         }
         let children = ["a", "b"].map { kept($0, "SELECT label FROM local").subtracting(deleted) }
-        // Two machines that insert the same deleted row again may give it two identities.
-        for name in deleted.isEmpty && seed % 2 == 0 ? ["a", "b"] : ["a"] {
+        for name in seed % 2 == 0 ? ["a", "b"] : ["a"] {
             _ = try computers[name].revert(to: computers.path("backup"))
         }
         try computers.expect(rows, expected)
@@ -66,20 +65,9 @@ struct RevertTests {
         }
     }
 
-    @Test func `A row whose id was reused returns under another, and gets none of the other row's children`() throws {
-        let schema = "CREATE TABLE t (id INTEGER PRIMARY KEY, name); CREATE TABLE local (parent REFERENCES t)"
-        let computers = try Computers(schema, ["t"])
-        try computers.commit("a", "INSERT INTO t (name) VALUES ('bob')")
-        try computers["a"].copy(to: computers.path("backup"))
-        try computers.commit("a", "DELETE FROM t")
-        try computers.commit("a", "INSERT INTO t (name) VALUES ('eve'); INSERT INTO local VALUES (1)")
-        #expect(try computers["a"].revert(to: computers.path("backup")).deletionCount == 1)
-        try computers.expect("SELECT name, parent FROM t LEFT JOIN local ON parent = id", "bob|")
-    }
-
     @Test func `A backup from the middle of a first exchange counts as complete`() throws {
         let computers = try Computers()
-        for name in ["a", "b"] { try computers.run(name, "CREATE TABLE t (id INT PRIMARY KEY)") }
+        for name in ["a", "b"] { try computers.run(name, "CREATE TABLE t (id INT PRIMARY KEY NOT NULL)") }
         try computers.run("a", "INSERT INTO t VALUES (1), (2), (3), (4), (5), (6)")
         let b = try computers["b"]
         (b.worksInSlices, b.pace.rowCount) = (true, 2)
@@ -97,13 +85,13 @@ struct RevertTests {
 
     @Test func `Reverting gives all machines the rows of a backup`() throws {
         let schema = """
-            CREATE TABLE t (id INTEGER PRIMARY KEY, name UNIQUE, n INT);
-            CREATE TABLE child (id INTEGER PRIMARY KEY, parent REFERENCES t ON DELETE CASCADE)
+            CREATE TABLE t (id INT PRIMARY KEY NOT NULL, name, n INT);
+            CREATE TABLE child (id INT PRIMARY KEY NOT NULL, parent REFERENCES t ON DELETE CASCADE)
             """
         let computers = try Computers(schema, [SharedTable("t", counters: ["n"]), "child"])
         try computers.commit(
             "a",
-            "INSERT INTO t (name, n) VALUES ('p', 1), ('q', 2), ('r', 3); INSERT INTO child (parent) VALUES (2), (3)")
+            "INSERT INTO t VALUES (1, 'p', 1), (2, 'q', 2), (3, 'r', 3); INSERT INTO child VALUES (1, 2), (2, 3)")
         try computers["a"].copy(to: computers.path("backup"))
         try computers.sync()
         try computers.commit(
@@ -114,8 +102,8 @@ struct RevertTests {
             """)
         try computers.sync()
         #expect(try computers["a"].revert(to: computers.path("backup")).count > 0)
-        try computers.expect("SELECT * FROM t", "1|p|1 2|q|2 3|r|3")
-        try computers.expect("SELECT * FROM child", "1|2 2|3")
+        try computers.expect("SELECT * FROM t ORDER BY id", "1|p|1 2|q|2 3|r|3")
+        try computers.expect("SELECT * FROM child ORDER BY id", "1|2 2|3")
         #expect(try computers["b"].revert(to: computers.path("backup")).count == 0)
         try computers.run("backup", "ALTER TABLE child ADD COLUMN other; DELETE FROM t")
         #expect(throws: RevertError.self) { try computers["a"].revert(to: computers.path("backup")) }
@@ -123,14 +111,14 @@ struct RevertTests {
     }
 
     @Test func `Reverting refuses a file that is no backup of this group, unless its group is named`() throws {
-        let computers = try Computers("CREATE TABLE t (id TEXT PRIMARY KEY)", ["t"])
+        let computers = try Computers("CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL)", ["t"])
         let (database, backup, junk) = (try computers["a"], computers.path("backup"), computers.path("junk"))
         try database.join(DatabaseGroup(name: "test", fileName: "a"))
         try database.copy(to: backup)
         try database.join(DatabaseGroup(name: "production", fileName: "a"))
         try computers.commit("a", "INSERT INTO t VALUES ('kept')")
         try String(repeating: "junk", count: 500).write(toFile: junk, atomically: false, encoding: .utf8)
-        try computers.run("fresh", "CREATE TABLE t (id TEXT PRIMARY KEY)")
+        try computers.run("fresh", "CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL)")
         for path in [backup, junk, computers.path("fresh")] {
             let error = #expect(throws: RevertError.self) { try database.revert(to: path) }
             #expect(error?.description.contains(path) == true)

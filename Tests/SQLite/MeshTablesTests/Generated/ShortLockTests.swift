@@ -16,7 +16,7 @@ struct ShortLockTests {
     }
 
     @Test func `Deleted rows are freed in slices`() throws {
-        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY)", ["t"])
+        let computers = try Computers("CREATE TABLE t (id INT PRIMARY KEY NOT NULL)", ["t"])
         let values = (1...50).map { "(\($0))" }.joined(separator: ", ")
         for sql in ["INSERT INTO t VALUES \(values)", "DELETE FROM t"] { try computers.commit("a", sql) }
         try computers.sync()
@@ -28,7 +28,7 @@ struct ShortLockTests {
     }
 
     @Test func `A large transaction appears at once, and the log explains its lock`() throws {
-        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY, v)", ["t"])
+        let computers = try Computers("CREATE TABLE t (id INT PRIMARY KEY NOT NULL, v)", ["t"])
         try computers.commit("a", "INSERT INTO t VALUES " + (1...50).map { "(\($0), 0)" }.joined(separator: ", "))
         try computers.sync()
         let database = try computers["b"]
@@ -45,37 +45,8 @@ struct ShortLockTests {
         #expect(database.takeNotices().count { $0.hasSuffix("had to appear at once") } == 1)
     }
 
-    @Test func `A write that has beaten a peer's copy of its column survives the local copy`() throws {
-        let computers = try Computers("CREATE TABLE t (id INTEGER PRIMARY KEY, v)", ["t"])
-        let swap = "ALTER TABLE t DROP COLUMN v; ALTER TABLE t RENAME COLUMN c TO v"
-        try computers.commit("a", "INSERT INTO t VALUES (1, 'old')")
-        try computers.sync()
-        for sql in ["ALTER TABLE t ADD COLUMN c", "UPDATE t SET c = v", swap] { try computers.commit("a", sql) }
-        try computers.commit("b", "UPDATE t SET v = 'new'")
-        try computers.expect("SELECT v FROM t", "new")
-        for sql in ["ALTER TABLE t ADD COLUMN c; UPDATE t SET c = v", swap] { try computers.commit("b", sql) }
-        try computers.expect("SELECT v FROM t", "new")
-    }
-
-    @Test func `A new table does not continue the former primary key of another`() throws {
-        let computers = try Computers("CREATE TABLE t (id INT PRIMARY KEY, v)", ["t"])
-        try computers.commit("a", "INSERT INTO t VALUES (1, 'x'), (2, 'y')")
-        try computers.sync()
-        let rebuild = """
-            CREATE TABLE c (id INT, v PRIMARY KEY); INSERT INTO c SELECT * FROM t;
-            DROP TABLE t; ALTER TABLE c RENAME TO t
-            """
-        for sql in [rebuild, "ALTER TABLE t RENAME TO u", "CREATE TABLE other (id INT PRIMARY KEY, v)"] {
-            for name in ["a", "b"] { try computers.commit(name, sql) }
-        }
-        try computers.run("a", "INSERT INTO other VALUES (1, 'unrelated')")
-        for name in ["a", "b"] { try computers[name].share(["other"]) }
-        try computers.expect("SELECT * FROM u ORDER BY id", "1|x 2|y")
-        try computers.expect("SELECT * FROM other", "1|unrelated")
-    }
-
     @Test func `The original that one rebuild has kept does not take over during the next`() throws {
-        let create = { "CREATE TABLE \($0 as String) (id INTEGER PRIMARY KEY, v)" }
+        let create = { "CREATE TABLE \($0 as String) (id INT PRIMARY KEY NOT NULL, v)" }
         let computers = try Computers(create("t"), ["t"])
         for sql in [
             "INSERT INTO t VALUES (1, 'old')", "ALTER TABLE t RENAME TO kept", create("t"),
@@ -91,16 +62,12 @@ struct ShortLockTests {
 
 private final class ShortLockRun {
     private static let rowCount = 300
-    private static let columns = [
-        "(id INTEGER PRIMARY KEY, label TEXT UNIQUE, value INT)", "(id INT, label TEXT PRIMARY KEY, value INT)",
-    ]
+    private static let columns = "(id INT PRIMARY KEY NOT NULL, label TEXT, value INT)"
 
     private let computers: Computers
     private let seed: UInt64
     private var draws: UInt64 = 0
     private var names: [String] = []
-    /// The tables whose key is the label.
-    private var rekeyed: Set<Int> = []
     /// By table and label: the value that was written last.
     private var values: [[String: Int]] = []
     /// The table to which `b` writes between its next slices, and how often.
@@ -126,13 +93,21 @@ private final class ShortLockRun {
         return Int(Random(seed: seed << 20 | draws).bits(1) % UInt64(count))
     }
 
-    /// Each computer changes only its half of the first rows, so only new ids conflict.
+    /// Listing the equal numbers of another computer's large transaction would take one lock.
+    private func request(for name: String) -> SharedTable {
+        var table = SharedTable(name)
+        table.unlistedColumns = ["value"]
+        return table
+    }
+
+    /// Each computer changes only its half of the first rows, so no writes conflict.
     private func write(to table: Int, at name: String) throws {
         let (label, value) = ("r\(2 * draw(100) + (name == "a" ? 1 : 2))", Int(draws))
         let isShown = computers.text(name, "SELECT 1 FROM \(names[table]) WHERE label = '\(label)'") == "1"
         switch isShown ? draw(3) : 0 {
         case 0:
-            try computers.run(name, "INSERT INTO \(names[table]) (label, value) VALUES ('n\(value)', \(value))")
+            try computers.run(
+                name, "INSERT INTO \(names[table]) (id, label, value) VALUES (\(-value), 'n\(value)', \(value))")
             values[table]["n\(value)"] = value
         case 1:
             try computers.run(name, "UPDATE \(names[table]) SET value = \(value) WHERE label = '\(label)'")
@@ -157,31 +132,30 @@ private final class ShortLockRun {
             """
         let filled = [["a"], ["b"], ["a", "b"]][draw(3)]
         for host in ["a", "b"] {
-            try computers.run(host, "CREATE TABLE \(name) \(Self.columns[0]); \(filled.contains(host) ? fill : "")")
+            try computers.run(host, "CREATE TABLE \(name) \(Self.columns); \(filled.contains(host) ? fill : "")")
         }
-        try computers["a"].share([SharedTable(name)])
+        try computers["a"].share([request(for: name)])
         try write(to: table, at: ["a"])
         if isLate { try computers.sync() }
         budget = (table, 4)
-        try computers["b"].share([SharedTable(name)])
+        try computers["b"].share([request(for: name)])
     }
 
+    /// Drops the columns that backfills have added.
     private func rebuild(_ table: Int, keepsOriginal: Bool) throws {
-        let (old, other) = (names[table], "t\(draws)")
-        let (source, target) = keepsOriginal ? (other, old) : (old, other)
-        let copy = copying(table, from: source, to: target)
-        let statements = keepsOriginal ? ["ALTER TABLE \(old) RENAME TO \(other)"] + copy : copy + ["DROP TABLE \(old)"]
+        let (name, other) = (names[table], "t\(draws)")
+        let (source, target) = keepsOriginal ? (other, name) : (name, other)
+        let copy = [
+            "CREATE TABLE \(target) \(Self.columns)", "INSERT INTO \(target) SELECT id, label, value FROM \(source)",
+        ]
+        let rename = "ALTER TABLE \(source == name ? other : name) RENAME TO \(source)"
+        let statements = keepsOriginal ? [rename] + copy : copy + ["DROP TABLE \(name)", rename]
         try computers.commit("a", statements.joined(separator: ";"))
         for sql in statements {
-            if keepsOriginal, draw(2) == 0 { _ = try computers["b"].progress }
+            if draw(2) == 0 { _ = try computers["b"].progress }
             try computers.run("b", sql)
         }
-        (names[table], budget) = (target, (table, 4))
-    }
-
-    private func copying(_ table: Int, from source: String, to target: String) -> [String] {
-        let columns = Self.columns[rekeyed.contains(table) ? 1 : 0]
-        return ["CREATE TABLE \(target) \(columns)", "INSERT INTO \(target) SELECT id, label, value FROM \(source)"]
+        budget = (table, 4)
     }
 
     /// Runs transactions on one computer after the other, of which Mesh sees some on their own.
@@ -191,15 +165,15 @@ private final class ShortLockRun {
                 if sql == transactions[0], draw(2) == 0 {
                     // The migration then finds changes in the journal.
                     try write(to: table, at: [name])
-                    try computers.sync()
+                    try computers.exchange()
                 }
-                if draw(2) == 0 { try computers.sync() }
+                if draw(2) == 0 { try computers.exchange() }
                 try computers.run(name, sql)
             }
             budget = (table, 4)
-            try computers.sync()
+            try computers.exchange()
             budget.count = 0
-            try computers.sync()
+            try computers.exchange()
         }
     }
 
@@ -208,13 +182,17 @@ private final class ShortLockRun {
         let backfill = ["ALTER TABLE \(name) ADD COLUMN \(new) INT", "UPDATE \(name) SET \(new) = value"]
         switch kind {
         case "backfill": try migrate(table, backfill)
-        case "replace a column":
-            let swap = ["DROP COLUMN value", "RENAME COLUMN \(new) TO value"].map { "ALTER TABLE \(name) \($0)" }
-            try migrate(table, backfill + swap)
-        case "change the key":
-            rekeyed.insert(table)
-            let swap = ["DROP TABLE \(name)", "ALTER TABLE \(new) RENAME TO \(name)"]
-            try migrate(table, [(copying(table, from: name, to: new) + swap).joined(separator: ";")])
+        case "rename a column", "drop a column":
+            try migrate(table, backfill)
+            let change = kind == "drop a column" ? "DROP COLUMN \(new)" : "RENAME COLUMN \(new) TO \(new)x"
+            try migrate(table, ["ALTER TABLE \(name) \(change)"])
+        case "rename the table":
+            names[table] = new
+            for host in ["a", "b"] {
+                try computers.run(host, "ALTER TABLE \(name) RENAME TO \(new)")
+                budget = (table, host == "b" ? 4 : 0)
+                try computers.resume(host, keeping: .local)
+            }
         case "repair": try migrate(table, ["DROP TABLE mesh_parked"])
         case _:
             // Both get the same result, so that no table has to show a large transaction.
@@ -226,7 +204,7 @@ private final class ShortLockRun {
     func step() throws {
         let kinds = [
             "share", "share late", "write", "share again", "miss batches", "rebuild", "rebuild and keep", "backfill",
-            "replace a column", "change the key", "repair", "update all",
+            "rename a column", "drop a column", "rename the table", "repair", "update all",
         ]
         let (kind, table) = (kinds[draw(names.isEmpty ? 2 : kinds.count)], draw(max(1, names.count)))
         switch kind {
@@ -237,7 +215,8 @@ private final class ShortLockRun {
             try write(to: table, at: ["a", "b"])
             try computers.sync()
             budget = (table, 4)
-            try computers["b"].share([SharedTable(names[table])])
+            try computers["b"].share([request(for: names[table])])
+            if try computers["b"].pauseReason != nil { try computers.resume("b", keeping: .local) }
         case "miss batches":
             try write(to: table, at: ["a", "b"])
             try computers["a"].compact(heldBy: [computers["a"].progress])
@@ -253,8 +232,6 @@ private final class ShortLockRun {
                 Set(rows).symmetricDifference(written.map { "\($0.key)|\($0.value)" }).sorted() == [], "\(kind)")
             let all = "SELECT * FROM \(name) ORDER BY label"
             try computers.expect(all, computers.text("a", all))
-            let first: String = "SELECT substr(label, 2) + 0 AS n FROM \(name) WHERE label GLOB 'r*' ORDER BY"
-            #expect(computers.text("a", "\(first) id") == computers.text("a", "\(first) n"), "\(kind)")
         }
         for name in ["a", "b"] {
             let database = try computers[name]

@@ -18,8 +18,8 @@ struct ShrunkScenarioTests {
     private func check(replicaCount: Int = 2, reaches mark: SyncRun.Mark, _ steps: [SyncScenario.Step]) {
         var scenario = SyncScenario(replicaCount: replicaCount, hasSingleWriter: false, enforcesForeignKeys: true)
         scenario.schema = [
-            "CREATE TABLE parent (name TEXT PRIMARY KEY, code UNIQUE, note)",
-            "CREATE TABLE child (name TEXT PRIMARY KEY, owner REFERENCES parent ON DELETE CASCADE, remark)",
+            "CREATE TABLE parent (name TEXT PRIMARY KEY NOT NULL, code, note)",
+            "CREATE TABLE child (name TEXT PRIMARY KEY NOT NULL, owner REFERENCES parent ON DELETE CASCADE, remark)",
         ]
         scenario.ids = ["parent": 1, "note": 2, "child": 3, "remark": 4]
         let parents = Self.write(0, "INSERT INTO parent VALUES ('p', 1, 7000001), ('q', 2, 7000002)")
@@ -40,41 +40,6 @@ struct ShrunkScenarioTests {
         let outcome = SyncRun.run(scenario, in: SyncRun.temporaryFolder())
         #expect(outcome.failure == nil, "\(outcome.transcript.joined(separator: "\n"))")
         #expect(outcome.marks.contains(mark))
-    }
-
-    @Test(
-        arguments: [
-            339, 1464, 3430, 33, 264, 470, 1097, 1666, 2195, 2432, 2993, 3018, 3735, 4206, 4703, 5624, 6662, 7005, 6336,
-            7523,
-            7709,
-            9961, 102631, 106412, 106604, 107158,
-            200028, 1744, 2248, 2726, 2969, 3928, 4079, 4728, 5520, 6474, 8842, 11832, 13250, 13438, 13564, 14774,
-            14803, 15644, 15656, 16058, 16228, 16399, 16497, 18586, 18958, 19049, 19877, 17114, 1423, 20196, 20223,
-            24121, 24155, 24361, 25426, 32118, 33214, 40780, 40984, 41831, 43732, 45230, 45271, 48509, 50405, 50846,
-            52842, 54417, 55015, 59293, 59757, 61926, 61963, 25291, 28298, 62630, 40267, 44566, 57341, 43701, 51985,
-            52452, 52504, 1379, 3900, 1801,
-        ]
-            as [UInt64])
-    func `A seed that has found a fault passes`(seed: UInt64) {
-        #expect(SyncRun.run(SyncGenerator(seed: seed).scenario, in: SyncRun.temporaryFolder()).failure == nil)
-    }
-
-    @Test func `In plain SQLite, the only trigger that sees who chose an id also checks the types of ignored rows`()
-        throws
-    {
-        for time in ["BEFORE", "AFTER"] {
-            let plain = try #require(ExternalWriter(":memory:"))
-            let schema = """
-                CREATE TABLE t (id INTEGER PRIMARY KEY, name TEXT NOT NULL ON CONFLICT IGNORE, size INT) STRICT;
-                CREATE TABLE seen (id);
-                CREATE TRIGGER note \(time) INSERT ON t BEGIN INSERT INTO seen VALUES (NEW.id); END;
-                INSERT INTO t VALUES (NULL, 'x', 1); DELETE FROM t; INSERT INTO t VALUES (1, 'x', 1)
-                """
-            #expect(plain.run(schema))
-            #expect(plain.text("SELECT id FROM seen") == (time == "BEFORE" ? "-1\n1\n" : "1\n1\n"))
-            let error = plain.error(running: "INSERT INTO t VALUES (2, NULL, 'large')")
-            #expect(error == (time == "BEFORE" ? "cannot store TEXT value in INT column t.size" : nil))
-        }
     }
 
     @Test(arguments: [("", "UNIQUE"), ("CREATE TRIGGER idle AFTER UPDATE ON t BEGIN SELECT 0; END", "CHECK")])
@@ -109,22 +74,12 @@ struct ShrunkScenarioTests {
     }
 
     @Test func `An edit of an unshared table lists the remote write that it never showed`() {
-        check(
-            reaches: .conflictListed,
-            [
-                .unshare(replica: 0, table: "parent"), Self.write(1, "UPDATE parent SET note = 7000003 WHERE code = 1"),
-                Self.send(1, 0), Self.write(0, "UPDATE parent SET note = 7000004 WHERE code = 1"),
-            ])
-    }
-
-    @Test(arguments: [0, 1]) func `Inserting the key of a parked row lists the values that it replaces`(replica: Int) {
-        check(
-            reaches: .conflictListed,
-            [
-                Self.write(1, "INSERT INTO parent VALUES ('x', 3, 7000003)"),
-                Self.write(0, "INSERT INTO parent VALUES ('y', 3, 7000004)"), .sync,
-                Self.write(replica, "INSERT INTO parent VALUES ('x', 4, 7000005)"),
-            ])
+        var scenario = scenario("id TEXT PRIMARY KEY NOT NULL, c", rows: "('k', 7000001)")
+        scenario.steps = [
+            .sync, .unshare(replica: 0, table: "t"), Self.write(1, "UPDATE t SET c = 7000002"), Self.send(1, 0),
+            Self.write(0, "UPDATE t SET c = 7000003"),
+        ]
+        check(scenario, reaches: .conflictListed)
     }
 
     @Test(arguments: ["SELECT 1", "UPDATE parent SET note = 7000003 WHERE code = 1"])
@@ -157,7 +112,7 @@ struct ShrunkScenarioTests {
     }
 
     @Test func `A row that is inserted again after a missed deletion gets the same values everywhere`() {
-        var scenario = scenario("id TEXT PRIMARY KEY, c", rows: "('k', NULL)")
+        var scenario = scenario("id TEXT PRIMARY KEY NOT NULL, c", rows: "('k', NULL)")
         scenario.steps = [
             .sync, Self.write(0, "UPDATE t SET c = 7000001"), Self.bypass(1, "DELETE FROM t"), Self.send(0, 1),
             Self.write(1, "INSERT OR IGNORE INTO t VALUES ('k', NULL)"),
@@ -165,33 +120,20 @@ struct ShrunkScenarioTests {
         check(scenario, reaches: .writesAccounted)
     }
 
-    @Test(arguments: [0, 1]) func `An update does not reach the row that took the id of a missed deletion`(at: Int) {
-        var scenario = scenario("id INTEGER PRIMARY KEY, c", rows: "(1, 7000001)")
-        scenario.otherInitialRows[0] = ["INSERT INTO t VALUES (1, 7000002)"]
-        scenario.steps = [
-            Self.bypass(at, "DELETE FROM t"), .sync, Self.write(1 - at, "UPDATE t SET c = 7000003 WHERE id = 2"),
-        ]
-        check(scenario, reaches: .writesAccounted)
-    }
-
-    @Test func `A missed update does not keep a row parked whose shared values fit`() {
-        var scenario = scenario("id TEXT PRIMARY KEY, c UNIQUE", rows: "('k', 1)")
-        scenario.steps = [.sync, Self.bypass(0, "UPDATE t SET c = 2"), Self.write(1, "INSERT INTO t VALUES ('l', 2)")]
-        check(scenario, reaches: .writesAccounted)
-    }
-
     @Test func `Keys are compared with the collation of the primary key, not that of the column`() {
-        var scenario = scenario("id COLLATE RTRIM, c, PRIMARY KEY (id COLLATE BINARY)", rows: "('a', 1), ('a ', 2)")
+        var scenario = scenario(
+            "id NOT NULL COLLATE RTRIM, c, PRIMARY KEY (id COLLATE BINARY)", rows: "('a', 1), ('a ', 2)")
         scenario.hasSingleWriter = true
         scenario.steps = [.sync, Self.write(0, "UPDATE t SET c = 3 WHERE c = 1")]
         check(scenario, reaches: .referenceCompared)
     }
 
     @Test func `A replica that changes a type late ends with the values that were written for the new type`() {
-        var scenario = scenario("id PRIMARY KEY, c REAL", rows: "(1, 1)")
+        var scenario = scenario("id PRIMARY KEY NOT NULL, c REAL", rows: "(1, 1)")
         scenario.hasSingleWriter = true
         let rebuild = [
-            "CREATE TABLE new_table (id PRIMARY KEY, c TEXT)", "INSERT INTO new_table SELECT * FROM t", "DROP TABLE t",
+            "CREATE TABLE new_table (id PRIMARY KEY NOT NULL, c TEXT)", "INSERT INTO new_table SELECT * FROM t",
+            "DROP TABLE t",
             "ALTER TABLE new_table RENAME TO t",
         ]
         scenario.migrations = [SyncScenario.Migration(statements: rebuild)]
@@ -200,9 +142,9 @@ struct ShrunkScenarioTests {
     }
 
     @Test func `A file from before the sharing that repeats its migrations resets no column`() {
-        var scenario = scenario("id PRIMARY KEY", rows: "(1)")
+        var scenario = scenario("id PRIMARY KEY NOT NULL", rows: "(1)")
         scenario.ids["u"] = 4
-        scenario.migrations = ["CREATE TABLE u (id PRIMARY KEY)", "ALTER TABLE u ADD c"].map {
+        scenario.migrations = ["CREATE TABLE u (id PRIMARY KEY NOT NULL)", "ALTER TABLE u ADD c"].map {
             SyncScenario.Migration(statements: [$0])
         }
         scenario.steps = [
@@ -214,7 +156,7 @@ struct ShrunkScenarioTests {
     }
 
     @Test func `An old copy adds nothing to the counter of a row that was deleted and inserted again`() {
-        var scenario = scenario("id PRIMARY KEY, c INTEGER", rows: "(1, 2)")
+        var scenario = scenario("id PRIMARY KEY NOT NULL, c INTEGER", rows: "(1, 2)")
         (scenario.hasSingleWriter, scenario.start, scenario.rules) = (true, .copyBeforeSharing, [3: .counter])
         scenario.steps = [
             Self.write(0, "DELETE FROM t"), Self.send(0, 1), Self.write(0, "INSERT INTO t VALUES (1, 2)"),

@@ -18,7 +18,6 @@ private struct Content {
 /// A database and its backups, beside a model of what each holds and of what the peer `b` has got.
 private final class Story {
     let computers: Computers
-    private let hasAutomaticIDs: Bool
     private(set) var name = "a"
     private(set) var history: [String]
     private(set) var sent = Content()
@@ -28,11 +27,11 @@ private final class Story {
     private(set) var wasListed = false
     private var file = Content()
 
-    init(seed: UInt64, hasAutomaticIDs: Bool) throws {
-        let key = hasAutomaticIDs ? "INTEGER PRIMARY KEY AUTOINCREMENT" : "INT PRIMARY KEY"
-        history = ["CREATE TABLE c (id PRIMARY KEY, n INT); CREATE TABLE t (id \(key), name INT)"]
+    init(seed: UInt64) throws {
+        history = [
+            "CREATE TABLE c (id PRIMARY KEY NOT NULL, n INT); CREATE TABLE t (id INT PRIMARY KEY NOT NULL, name INT)"
+        ]
         computers = try Computers(history[0], [SharedTable("c", counters: ["n"]), "t"], seed: seed)
-        self.hasAutomaticIDs = hasAutomaticIDs
         try computers.run("a", "INSERT INTO c VALUES (1, 0)")
     }
 
@@ -58,7 +57,7 @@ private final class Story {
     }
 
     func insert(_ row: Int) throws {
-        try run("INSERT INTO t VALUES (\(hasAutomaticIDs ? "NULL" : "\(row)"), \(row))")
+        try run("INSERT INTO t VALUES (\(row), \(row))")
         file.insertions.insert(row)
     }
 
@@ -117,7 +116,7 @@ struct SuccessionTests {
             draws += 1
             return Int(Random(seed: seed << 20 | draws).bits(1) % UInt64(count))
         }
-        let story = try Story(seed: seed, hasAutomaticIDs: draw(2) == 0)
+        let story = try Story(seed: seed)
         try story.attach()
         // Each run has its own mix of steps, and most only ever restore the latest backup.
         let steps = (0..<12).flatMap { Array(repeating: $0, count: [0, 1, 1, 4][draw(4)]) } + [7, 11]
@@ -137,9 +136,8 @@ struct SuccessionTests {
         try check(story)
     }
 
-    @Test(arguments: [false, true])
-    func `A backup from before Mesh saw a move repeats none of its writes`(hasAutomaticIDs: Bool) throws {
-        let story = try Story(seed: 0, hasAutomaticIDs: hasAutomaticIDs)
+    @Test func `A backup from before Mesh saw a move repeats none of its writes`() throws {
+        let story = try Story(seed: 0)
         try story.attach()
         try story.move(to: "moved")
         try story.increment(by: 2)
