@@ -31,7 +31,7 @@ steps=(
     "clusters|rest|beside|nodes as processes join, leave, lose disks, back up and share every kind of data"
     "interactive|rest|turn|each line of a generated session of mesh interactive does what it means, or is refused"
     "arguments|rest|turn|a request with a generated time or metadata does what it means, or is refused"
-    "attach|rest|turn|attached databases verify and report on themselves, and Django and SQLAlchemy migrate and write to them"
+    "attach|rest|turn|attached databases choose one writer, refuse unsafe schemas, pause, verify, and follow migrations"
     "hub|rest|turn|the hub speaks PeerPigeon's protocol, WebSocket and TLS to the websockets package, federates and keeps its limits"
     "webrtc|rest|turn|native nodes exchange data over WebRTC with aiortc, Chromium and each other"
     "wasm|rest|turn|the pure targets compile as Embedded Swift, for the playground and for the JavaScript library"

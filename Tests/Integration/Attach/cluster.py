@@ -12,6 +12,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 MESH = os.path.join(os.environ["MESH_BUILD"], "mesh")
+ATTACH = [MESH, "attach"]
 WRITES = int(os.environ.get("MESH_ATTACH_WRITES", 20))
 # Only a failing test waits this long.
 TIMEOUT = 120
@@ -28,7 +29,10 @@ class ClusterTest(unittest.TestCase):
         self.addCleanup(lambda: [self.stop(name) for name in list(self.processes)])
         self.mesh("init", *self.names)
         for name in self.names:
-            self.start(f"node-{name}", [MESH, "node", "run", name])
+            self.start_node(name)
+
+    def start_node(self, name):
+        self.start(f"node-{name}", [MESH, "node", "run", name])
 
     def start(self, name, command):
         with open(self.folder / f"{name}.log", "a") as log:
@@ -52,13 +56,21 @@ class ClusterTest(unittest.TestCase):
         return self.mesh("attach", name, f"{name}.db", "--name", "app", *options, status=status)
 
     def attach(self, name, *options):
-        self.start(name, [MESH, "attach", name, f"{name}.db", "--name", "app", *options])
+        self.start(name, [*ATTACH, name, f"{name}.db", "--name", "app", *options])
 
     def attach_all(self, *options):
         for name in self.names:
             self.attach(name, *options)
         for name in self.names:
             self.await_log(name, "is attached as well")
+
+    def await_attached(self, name):
+        self.eventually(lambda: self.status(name)["attached"], True)
+
+    def resume(self, name, rows):
+        """Answers the question with which syncing pauses."""
+        self.eventually(lambda: bool(self.status(name)["paused"]), True)
+        return self.command(name, "--resume", rows)
 
     def status(self, name):
         return json.loads(self.command(name, "--status", "--json", status=None))
@@ -119,3 +131,32 @@ class ClusterTest(unittest.TestCase):
             self.assertEqual(self.rows(name, "PRAGMA integrity_check"), [("ok",)])
             self.assertEqual(self.rows(name, "PRAGMA foreign_key_check"), [])
             self.assertEqual(self.status(name)["differing_rows"], 0, self.logs())
+
+
+class OneWriterTest(ClusterTest):
+    def begin(self, script="CREATE TABLE notes (text); INSERT INTO notes VALUES ('first')"):
+        """Makes a the writer, because only its file has a table, and the others its followers."""
+        self.execute("a", script)
+        for name in self.names:
+            self.attach(name)
+        for name in self.names[1:]:
+            self.await_log(name, "has the writer's contents")
+
+    def notes(self, name):
+        return [text for (text,) in self.rows(name, "SELECT text FROM notes ORDER BY rowid")]
+
+    def await_notes(self, *expected, names=None):
+        for name in names or self.names:
+            self.eventually(lambda name=name: self.notes(name), list(expected))
+
+    def kept_notes(self, name):
+        """Returns the notes of each copy that the status reports."""
+        found = []
+        for file in self.status(name)["kept_copies"]:
+            with contextlib.closing(sqlite3.connect(self.folder / file)) as database:
+                found.append([text for (text,) in database.execute("SELECT text FROM notes")])
+        return found
+
+    def assert_read_only(self, name):
+        with self.assertRaisesRegex(sqlite3.OperationalError, "readonly"):
+            self.execute(name, "DELETE FROM notes")

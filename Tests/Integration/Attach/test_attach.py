@@ -10,7 +10,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import MESH, TIMEOUT, ClusterTest
+from cluster import ATTACH, TIMEOUT, ClusterTest
 
 NOTES = "SELECT id, title FROM notes ORDER BY id"
 
@@ -21,8 +21,8 @@ class NotesTest(ClusterTest):
         for name in self.names:
             self.execute(name, """
                 PRAGMA journal_mode = WAL;
-                CREATE TABLE notes (id TEXT PRIMARY KEY, title TEXT UNIQUE, views INTEGER DEFAULT 0);
-                CREATE TABLE tags (id TEXT PRIMARY KEY, note TEXT REFERENCES notes, data BLOB)""")
+                CREATE TABLE notes (id TEXT PRIMARY KEY NOT NULL, title TEXT, views INTEGER DEFAULT 0);
+                CREATE TABLE tags (id TEXT PRIMARY KEY NOT NULL, note TEXT REFERENCES notes, data BLOB)""")
         self.execute("a", "INSERT INTO notes VALUES ('n1', 'milk', 0); INSERT INTO tags VALUES ('t1', 'n1', x'00')")
 
     def attach_notes(self, *options):
@@ -55,6 +55,8 @@ class VerificationTests(NotesTest):
         self.await_rows("SELECT count(*) FROM notes", [(901,)])
         # More rows than the first symbols can decode.
         self.lose_rows("b", "id LIKE 'n5%'")
+        self.attach("b", "--verify-interval", "0")
+        self.await_attached("b")
         self.assertIn("0 rows from here and 100 rows ('n5", self.command("b", "--verify"))
         self.await_rows("SELECT count(*), sum(views) FROM notes", [(901, 900)])
         self.assertIn("notes differs", self.log("a"))
@@ -64,6 +66,8 @@ class VerificationTests(NotesTest):
         self.execute("b", "ALTER TABLE notes RENAME TO other; ALTER TABLE other RENAME TO Notes")
         self.attach_notes("--verify-interval", "0")
         self.lose_rows("b", "id = 'n1'")
+        self.attach("b", "--verify-interval", "0")
+        self.await_attached("b")
         self.assertIn("equal in", self.command("b", "--verify"))
         self.await_rows(NOTES, [("n1", "milk")])
 
@@ -95,7 +99,8 @@ class VerificationTests(NotesTest):
         self.assertEqual([self.status(name)["differing_rows"] for name in self.names], [0, 0])
 
     def test_verify_fails_for_tables_that_cannot_become_equal(self):
-        self.execute("b", "DROP TABLE tags; CREATE TABLE tags (id TEXT PRIMARY KEY, note TEXT CHECK (note = ''), data)")
+        self.execute("b", """
+            DROP TABLE tags; CREATE TABLE tags (id TEXT PRIMARY KEY NOT NULL, note TEXT CHECK (note = ''), data)""")
         self.attach_notes("--verify-interval", "0")
         self.execute("a", "ALTER TABLE notes ADD COLUMN colour")
         report = self.command("a", "--verify", status=1)
@@ -103,10 +108,9 @@ class VerificationTests(NotesTest):
         self.assertIn("notes was not compared: it has other columns", report)
         self.assertEqual(self.status("a")["peers"][0]["different_tables"], ["tags"])
         self.command("b", "--unshare", "tags")
-        self.execute("a", "ALTER TABLE notes DROP COLUMN colour; INSERT INTO tags (id) VALUES (NULL)")
+        self.execute("a", "ALTER TABLE notes DROP COLUMN colour")
         report = self.command("a", "--verify", status=1)
         self.assertRegex(report, "tags was not compared: .* does not share it")
-        self.assertIn("tags also has 1 row with NULL in the key", report)
 
     def test_a_comparison_that_leaves_tables_out_verifies_neither_side(self):
         self.attach("a", "--tables", "notes,tags", "--verify-interval", "0")
@@ -134,7 +138,9 @@ class VerificationTests(NotesTest):
         self.assertEqual(verified(), [True, True])
         self.execute("a", "CREATE TABLE x AS SELECT * FROM tags; DROP TABLE tags; ALTER TABLE x RENAME TO tags")
         self.assertEqual(verified(), [False, True])
-        self.command("a", "--verify", status=1)
+        # Without its key the table pauses a, which then begins no comparison.
+        for name in self.names:
+            self.command(name, "--verify", status=1)
         self.assertEqual(verified(), [False, False])
 
 
@@ -160,12 +166,15 @@ class StatusTests(NotesTest):
     def test_status_log_and_metrics_show_what_needs_attention(self):
         self.assertIn("not attached", self.command("a", "--status", status=1))
         self.execute("a", "INSERT INTO notes VALUES ('n2', 'tea', 0)")
+        self.execute("b", """
+            DROP TABLE notes;
+            CREATE TABLE notes (id TEXT PRIMARY KEY NOT NULL, title TEXT, views INTEGER DEFAULT 0 CHECK (views < 9))""")
         self.attach_all("--tables", "notes,tags")
         self.await_rows("SELECT count(*) FROM notes", [(2,)])
         with self.partition():
             for name in self.names:
                 self.execute(name, f"UPDATE notes SET title = '{name}' WHERE id = 'n1'")
-                self.execute(name, f"INSERT INTO notes VALUES ('{name}', 'same', 0)")
+            self.execute("a", "INSERT INTO notes VALUES ('n3', 'refused by b', 9)")
             self.execute("a", "INSERT INTO tags VALUES ('t2', 'missing', NULL)")
             self.eventually(lambda: self.status("a")["peers"][0]["lag_seconds"] > 0, True)
             self.assertIn("unacknowledged, lag", self.command("a", "--status"))
@@ -226,7 +235,7 @@ class FileTests(NotesTest):
         self.execute("a", "PRAGMA wal_checkpoint(TRUNCATE)")
         shutil.move(self.path("a"), self.path("moved"))
         self.execute("moved", "UPDATE notes SET views = views + 1000")
-        self.start("a", [MESH, "attach", "a", "moved.db", "--name", "app"])
+        self.start("a", [*ATTACH, "a", "moved.db", "--name", "app"])
         self.eventually(lambda: self.rows("b", "SELECT views >= 1000 FROM notes"), [(1,)])
         self.mesh("attach", "a", "moved.db", "--name", "app", "--verify")
         for name in ("moved", "b"):
@@ -241,13 +250,6 @@ class FileTests(NotesTest):
         rules = "notes.title = a || ';' || b; tags.data = max(a, b);"
         self.assertIn("can be shared", self.command("a", "--tables", "notes,tags", "--merges", rules, "--dry-run"))
 
-    def test_a_counter_is_refused_if_its_key_has_a_collation(self):
-        self.execute("a", "CREATE TABLE words (word TEXT COLLATE NOCASE PRIMARY KEY, uses INTEGER)")
-        options = ["--tables", "words", "--counters", "words.uses"]
-        self.assertIn("equal only under NOCASE", self.command("a", *options, "--dry-run", status=1))
-        self.assertIn("equal only under NOCASE", self.command("a", *options, status=2))
-        self.assertEqual(self.rows("a", "SELECT name FROM sqlite_schema WHERE type = 'trigger'"), [])
-
     def test_the_command_line_survives_a_renamed_table(self):
         self.attach_notes()
         self.stop("a")
@@ -255,6 +257,8 @@ class FileTests(NotesTest):
             self.execute(name, "ALTER TABLE notes RENAME TO memos")
         self.execute("a", "UPDATE memos SET views = 5")
         self.attach("a", "--tables", "notes,tags", "--counters", "notes.views")
+        for name in self.names:
+            self.resume(name, "local")
         self.await_rows("SELECT views FROM memos", [(5,)])
         self.await_log("a", "--tables names notes, which was renamed or dropped")
 

@@ -3,30 +3,26 @@
 import contextlib
 import os
 import pathlib
-import shutil
+import re
+import socket
 import sqlite3
 import subprocess
 import sys
 
-from cluster import MESH, ClusterTest
-
-NOTES = "CREATE TABLE notes (text); INSERT INTO notes VALUES ('first')"
+from cluster import ATTACH, OneWriterTest
 
 
-class OneWriterTests(ClusterTest):
-    def begin(self, script=NOTES):
-        self.execute("a", script)
-        self.attach("a", "--writer")
-        self.attach("b", "--follow")
-        self.await_log("b", "has the writer's contents")
-
+class OneWriterTests(OneWriterTest):
     def application(self, program, name, *seed):
         script = pathlib.Path(__file__).parent / "applications" / program
         return subprocess.check_output([sys.executable, script, self.path(name), *seed], text=True)
 
     def compare_with_plain(self, program):
         """Runs an application on each writer in turn, and on one plain database."""
-        self.begin("PRAGMA user_version = 1")
+        self.execute("a", "PRAGMA user_version = 1")
+        self.attach("a", "--writer")
+        self.attach("b", "--follow")
+        self.await_log("b", "has the writer's contents")
         for seed, name in enumerate("aba"):
             self.command(name, "--take-over")
             self.application(program, name, str(seed))
@@ -45,58 +41,16 @@ class OneWriterTests(ClusterTest):
         self.begin()
         self.assertIn("another", self.command("b", "--detach", status=2))
         self.stop("b")
-        with self.assertRaisesRegex(sqlite3.OperationalError, "readonly"):
-            self.execute("b", "DELETE FROM notes")
+        self.assert_read_only("b")
         self.assertIn("no attachment is running", self.command("b", "--status", status=1))
         self.command("b", "--detach")
         self.execute("b", "DELETE FROM notes")
-
-    def test_the_roles_outlast_the_options_and_a_deposed_writer_keeps_its_changes(self):
-        self.begin()
-        self.stop("a")
-        self.execute("a", "INSERT INTO notes VALUES ('unsent')")
-        self.command("b", "--take-over", "--force")
-        self.execute("b", "INSERT INTO notes VALUES ('later')")
-        self.stop("b")
-        self.attach("a", "--writer")
-        self.attach("b", "--follow")
-        self.await_rows("SELECT text FROM notes", [("first",), ("later",)])
-        self.assertEqual(self.status("a")["kept_copies"], ["a.db-mesh-kept-1"])
-        os.rename(self.folder / "a.db-mesh-kept-1", self.path("kept"))
-        self.assertEqual(self.rows("kept", "SELECT text FROM notes"), [("first",), ("unsent",)])
-
-    def test_a_replaced_file_of_the_writer_does_not_overwrite_its_follower(self):
-        self.begin()
-        self.stop("a")
-        for suffix in ("", "-wal", "-shm"):
-            shutil.move(self.path("a") + suffix, self.path("old") + suffix)
-        self.execute("a", "CREATE TABLE notes (text)")
-        self.attach("a", "--writer")
-        self.await_log("a", "was replaced")
-        self.command("b", "--take-over", "--force")
-        self.await_rows("SELECT text FROM notes", [("first",)])
-
-    def test_a_follower_keeps_a_copy_if_a_backup_replaces_the_writers_file_but_not_for_later_commits(self):
-        self.begin()
-        self.execute("a", f"VACUUM INTO '{self.path('backup')}'")
-        self.stop("a", kills=False)
-        self.execute("a", "INSERT INTO notes VALUES ('meanwhile')")
-        self.attach("a", "--writer")
-        self.await_rows("SELECT text FROM notes", [("first",), ("meanwhile",)])
-        self.assertEqual(self.status("b")["kept_copies"], [])
-        self.stop("a", kills=False)
-        self.execute("a", "PRAGMA wal_checkpoint(TRUNCATE)")
-        shutil.copyfile(self.path("backup"), self.path("a"))
-        self.attach("a", "--writer")
-        self.await_rows("SELECT text FROM notes", [("first",)])
-        os.rename(self.folder / "b.db-mesh-kept-1", self.path("kept"))
-        self.assertEqual(self.rows("kept", "SELECT text FROM notes"), [("first",), ("meanwhile",)])
 
     def test_a_take_over_ends_with_its_command(self):
         self.begin()
         with contextlib.closing(sqlite3.connect(self.path("a"), isolation_level=None)) as database:
             database.execute("BEGIN IMMEDIATE")
-            self.start("command", [MESH, "attach", "b", "b.db", "--take-over"])
+            self.start("command", [*ATTACH, "b", "b.db", "--take-over"])
             self.command("b", "--verify")
             self.stop("command")
             for _ in range(2):
@@ -113,7 +67,7 @@ class OneWriterTests(ClusterTest):
         self.assertEqual(os.stat(self.path("b")).st_mode & 0o777, 0o600)
 
     def test_asking_about_a_database_does_not_change_it(self):
-        self.execute("a", NOTES)
+        self.execute("a", "CREATE TABLE notes (text)")
         for option, status in {"--status": 1, "--metrics": 0, "--conflicts": 0, "--verify": 2}.items():
             self.command("a", option, status=status)
         self.assertEqual(self.rows("a", "SELECT name FROM sqlite_schema"), [("notes",)])
@@ -125,4 +79,15 @@ class OneWriterTests(ClusterTest):
         self.attach("a", "--tables", "notes")
         self.await_log("a", "is attached")
         self.stop("a")
-        self.assertIn("--unshare", self.command("a", "--writer", status=2))
+        self.assertIn("--one-writer", self.command("a", "--writer", status=2))
+
+    def test_the_status_names_the_writer_and_its_address_also_after_a_restart(self):
+        self.begin()
+        address = re.search(r"^listen (\S+)", (self.folder / "a/settings").read_text(), re.M)[1]
+        writer = {"name": f"{socket.gethostname()}:{os.path.realpath(self.path('a'))}", "address": address}
+        for name in self.names:
+            self.eventually(lambda name=name: self.status(name)["writer"], writer)
+        self.stop("b")
+        self.attach("b")
+        self.eventually(lambda: self.status("b")["writer"], writer)
+        self.assertIn(f"the writer is {writer['name']} at {address}", self.command("b", "--status"))

@@ -1,8 +1,9 @@
-"""SQLAlchemy and Alembic on attached databases, set up as in docs/guides/sqlite-sync.md."""
+"""SQLAlchemy and Alembic on attached databases, set up as in docs/reference/sqlite-sync.md."""
 
 import io
 import pathlib
 import re
+import uuid
 
 import sqlalchemy as sa
 from alembic import command
@@ -60,12 +61,13 @@ class SQLAlchemyTests(ClusterTest):
     def order(self, name, customer, item):
         classes = self.models[name].classes
         with Session(self.engines[name]) as session, session.begin():
-            session.add(classes.orders(item=item, customers=classes.customers(name=customer)))
+            buyer = classes.customers(id=customer, name=customer)
+            session.add(classes.orders(id=uuid.uuid4().hex, item=item, customers=buyer))
 
     def update(self, name, /, **values):
         customers = self.models[name].classes.customers
         with Session(self.engines[name]) as session, session.begin():
-            session.execute(sa.update(customers).filter_by(id=1).values(visits=customers.visits + 1, **values))
+            session.execute(sa.update(customers).filter_by(id="pat").values(visits=customers.visits + 1, **values))
 
     def test_concurrent_orders_stay_with_their_customers(self):
         def write(name):
@@ -90,8 +92,9 @@ class SQLAlchemyTests(ClusterTest):
         with self.partition():
             self.update("b", fax="1234", name="Pat")
             self.upgrade("a", "2")
-            # An earlier write would count as part of the migration.
-            self.await_log("a", "customers.plan counts as a new column")
+            # A write before the triggers are back would pause syncing.
+            triggers = "SELECT count(*) > 0 FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = 'customers'"
+            self.await_rows(triggers, [(1,)])
             self.update("a", plan="paid")
         self.upgrade("b", "2")
         self.await_rows("SELECT name, plan, visits FROM customers", [("Pat", "paid", 2)])
@@ -112,13 +115,14 @@ class SQLAlchemyTests(ClusterTest):
         self.update("a", plan="paid")
         with self.partition():
             self.attach("a")
-            self.await_log("a", "the first values of customers.plan count as a backfill")
-        self.await_rows("SELECT visits FROM customers", [(2,)])
+            answer = self.resume("a", "local")
+        self.await_log("b", "one side has dropped customers.fax")
         # The migration might compute the plan from the fax number, and only b has the latest one.
         self.upgrade("b", "2")
         self.await_rows("SELECT plan, visits FROM customers", [("free", 2)])
-        conflict = re.search(r"(\d+): customers 1: plan was also 'paid'", self.command("a", "--conflicts"))
+        conflict = re.search(r"(\d+): customers 'pat': plan was also 'paid'", self.command("a", "--conflicts"))
         self.assertIsNotNone(conflict, self.logs())
         self.command("a", "--restore", conflict[1])
         self.await_rows("SELECT plan, visits FROM customers", [("paid", 2)])
         self.assert_healthy(TABLES)
+        self.assertIn("the first values of customers.plan count as a backfill", answer + self.log("a"))

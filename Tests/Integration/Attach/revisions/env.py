@@ -1,4 +1,4 @@
-"""The Alembic environment of docs/guides/sqlite-sync.md; the test passes the connection and the models."""
+"""The Alembic environment of docs/reference/sqlite-sync.md; the test passes the connection and the models."""
 
 from alembic import context
 

@@ -69,31 +69,35 @@ struct AttachTests {
         let database = try SharedDatabase(nodes.path("app.db"))
         try database.run("CREATE TABLE notes (id TEXT PRIMARY KEY NOT NULL, title, reads INTEGER)")
         try database.run("CREATE TABLE lines (text)")
+        try database.run("CREATE TABLE tags (id INTEGER PRIMARY KEY)")
         try Data("no database".utf8).write(to: nodes.folder.appendingPathComponent("text.db"))
         let calls: [(words: String, status: Int32, reason: String)] = [
             ("a app.db --tables notes --dry-run", 0, "these tables can be shared: notes"),
             ("a app.db --tables notes,nots --dry-run", 1, "there is no table nots"),
             ("a app.db --tables lines --dry-run", 1, "the table lines has no primary key"),
             ("a app.db --tables lines", 2, "the table lines has no primary key"),
-            ("a app.db", 2, "no table is shared yet"),
+            ("a app.db --tables tags --name app", 2, "SQLite chooses the ids"),
+            ("a app.db", 2, "give the database a --name"),
+            ("a app.db --tables notes", 2, "give the database a --name"),
             ("a app.db --tables notes --counters notes.read", 2, "the table notes has no column read"),
             ("a app.db --tables notes --counters tags.reads", 2, "the table is not in --tables"),
             ("a app.db --tables notes --merges notes.title=random()", 2, "non-deterministic"),
-            ("a app.db --tables notes --name \(String(repeating: "n", count: 58))", 2, "must be 1 to 57 bytes long"),
+            ("a app.db --tables notes --name \(String(repeating: "n", count: 58))", 2, "--name of 1 to 57 bytes"),
             ("a app.db --tables notes --counters reads", 2, "--counters needs TABLE.COLUMN"),
             ("a app.db --tables notes --verify-interval soon", 2, "needs a whole number of seconds"),
             ("a app.db --dry-run", 2, "--dry-run needs --tables"),
             ("a app.db --verify --conflicts", 2, "cannot be combined"),
-            ("a app.db --verify", 2, "no table is shared yet"),
+            ("a app.db --verify", 2, #"start "mesh attach""#),
             ("a app.db --json", 2, "--json needs --status"),
             ("a app.db --status", 1, "not attached"),
             ("a app.db --status --json", 1, #""attached":false"#),
             ("a app.db --metrics", 0, "mesh_attach_up 0"),
             ("a other.db --tables notes", 2, "there is no such file"),
             ("a text.db --tables notes", 2, "file is not a database"),
+            ("a text.db --name notes", 2, "not a database"),
             ("a text.db --writer --name notes", 2, "not a database"),
             ("a text.db --detach", 2, "not a database"),
-            ("b app.db --tables notes", 2, "there is no node here"),
+            ("b app.db --tables notes --name app", 2, "there is no node here"),
         ]
         for call in calls {
             let words = ["attach"] + call.words.split(separator: " ").map { String($0) }

@@ -1,13 +1,24 @@
-from django.conf import settings
+import uuid
+
 from django.db import migrations, models
 
 
+def key():
+    return "id", models.UUIDField(primary_key=True, default=uuid.uuid4)
+
+
 class Migration(migrations.Migration):
-    dependencies = [migrations.swappable_dependency(settings.AUTH_USER_MODEL)]
     operations = [
+        migrations.CreateModel("User", [key(), ("username", models.CharField(max_length=100))]),
+        migrations.CreateModel("Group", [key(), ("name", models.CharField(max_length=100))]),
+        migrations.CreateModel("Membership", [
+            key(),
+            ("user", models.ForeignKey("notes.User", models.CASCADE)),
+            ("group", models.ForeignKey("notes.Group", models.CASCADE)),
+        ]),
         migrations.CreateModel("Note", [
-            ("id", models.BigAutoField(primary_key=True)),
-            ("owner", models.ForeignKey(settings.AUTH_USER_MODEL, models.CASCADE)),
+            key(),
+            ("owner", models.ForeignKey("notes.User", models.CASCADE)),
             ("title", models.CharField(max_length=100)),
             ("body", models.TextField(default="")),
             ("obsolete", models.TextField(null=True)),
