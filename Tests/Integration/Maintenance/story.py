@@ -34,10 +34,10 @@ class Story:
         self.rng = random.Random(seed)
         self.tables = generate(self.rng)
         self.twin = sqlite3.connect(":memory:", isolation_level=None)
-        # The neighbour is another database with the same schema, in the group that the file's name gives.
+        # The neighbour is another database with the same schema, under another name.
         self.machines = [Machine(node, f"main-{node}", "production") for node in "ab"]
         self.neighbour = Machine("b", "neighbour", "app")
-        self.has_ballast, self.follows_references, self.serial = self.rng.random() < 0.25, True, 0
+        self.has_ballast, self.serial = self.rng.random() < 0.25, 0
 
     @property
     def options(self) -> list[str]:
@@ -55,7 +55,7 @@ class Story:
         time.sleep(self.rng.choice([0, 0, 0.05, 2]))
 
     def view(self, database: sqlite3.Connection) -> list[tuple[object, ...]]:
-        return [row for table in self.tables for row in table.view(database, self.follows_references)]
+        return [row for table in self.tables for row in table.view(database)]
 
     def accept_refusal(self, output: str) -> None:
         if "Unicode" in output and any(table.has_two_spellings for table in self.tables):
@@ -86,8 +86,8 @@ class Story:
             statement = f"UPDATE {table.sql} SET {column} = '{self.fresh('v')}' WHERE label = '{label}'"
         elif kind == "delete" and label and table.parent:
             statement = f"DELETE FROM {table.sql} WHERE label = '{label}'"
-        elif kind == "replace" and label and table.parent and table.uniqueness:
-            statement = table.insertion(label, parent, "OR REPLACE", f"'{self.fresh('k')}'" * table.has_text_key)
+        elif kind == "replace" and label and table.parent:
+            statement = table.insertion(label, parent, "OR REPLACE")
         else:
             statement = table.insertion(self.fresh(machine.node), parent)
         self.run(statement, [machine])
@@ -97,7 +97,7 @@ class Story:
         self.write(self.rng.choice(self.machines), self.rng.choice(self.tables), kind)
 
     def work_offline(self) -> None:
-        """Both machines add a parent and a child before they hear of each other's, and so choose the same ids."""
+        """Both machines add a parent and a child before they hear of each other's."""
         for machine in self.machines:
             machine.stop(signal.SIGTERM)
         for machine in self.machines:
@@ -129,6 +129,10 @@ class Story:
         for machine in self.machines:
             machine.execute("PRAGMA legacy_alter_table = 0")
         self.write(self.rng.choice(self.machines), table, self.rng.choice(["insert", "update", "replace"]))
+        for machine in self.machines:
+            if (answer := machine.command("--resume", "local")).returncode != 0:
+                self.accept_refusal(answer.stdout)
+                raise Violation(f"unasked: {answer.stdout.splitlines()[0]}, after the renaming of a table")
 
     def rebuild(self, table: Table) -> None:
         """Follows SQLite's recipe, which saves all indexes and triggers, with each statement in its own transaction."""
@@ -205,8 +209,6 @@ class Story:
         if verdict.returncode == 1:
             self.accept_refusal(verdict.stdout)
             raise Violation("refused: the dry run")
-        # An undeclared reference may miss its row only if the dry run has named it.
-        self.follows_references = self.tables[1].is_declared or self.tables[1].reference not in verdict.stdout
         self.neighbour.start(self.options)
         self.settle()
         # Each seed leaves out some kinds of steps, so that a frequent fault does not hide a rare one (swarm testing).

@@ -27,8 +27,7 @@ def scenario(seed, files):
         time += length
     timeline += [f'at {STOP}s  run "touch /tmp/stop" on {host}' for host in hosts]
     timeline += [f'at {AUDIT}s  run "{APPLICATION} audit" on {host}' for host in hosts]
-    role = "$([ $MESH_HOST = n1 ] && echo --writer || echo --follow)"
-    attach = f"$MESH_FILES/mesh-attach node app.db --name app {role}"
+    attach = "$MESH_FILES/mesh-attach node app.db --name app"
     create = f"[ $MESH_HOST != n1 ] || {APPLICATION} create"
     lines = [
         f'scenario "One writer, seed {seed}"\nformat 2\nduration {AUDIT + 2}s\n\ncluster',

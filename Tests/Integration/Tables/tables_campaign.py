@@ -28,26 +28,19 @@ LIBRARIES = ["sqlite3", "django", "peewee"]
 PREEMPTIONS = '  at 0s  fault "preempted threads" on all\n'
 ENVIRONMENT = {"PATH": "/usr/bin:/bin", "HOME": "/", "LD_LIBRARY_PATH": os.environ.get("LD_LIBRARY_PATH", "")}
 APPLICATION = "/usr/bin/python3 -S $MESH_FILES/application.py"
-ATTACH = "$MESH_FILES/mesh attach node app.db --tables customers,orders,pages --counters pages.hits"
+ATTACH = "$MESH_FILES/mesh attach node app.db --name app --tables customers,orders,pages --counters pages.hits"
 # The seconds at which the faults and the writes end. The rest lets the other holders of a restored file's batches
 # send them, which they do after 10 s.
 CALM, STOP, AUDIT = 14, 16, 45
 # The counts of the oracle that the summary shows.
-TOTALS = {
-    "checked": "checked writes",
-    "stale": "of them by a former id",
-    "refused": "writes that SQLite refused",
-    "missed": "that changed no row",
-}
+TOTALS = {"checked": "checked writes", "refused": "writes that SQLite refused"}
 
 
 def scenario(seed: int, files: pathlib.Path) -> tuple[str, int]:
     """Returns the scenario of a seed, and its number of hosts."""
     rng = random.Random(seed)
     hosts = [f"n{number}" for number in range(1, rng.choice([2, 3]) + 1)]
-    # Without AUTOINCREMENT, SQLite itself gives the id of a deleted row to another.
-    options = rng.choice(["", "autoincrement", "autoincrement delete"]) + rng.choice(["", " backup restore"])
-    options = f"{LIBRARIES[seed % len(LIBRARIES)]} {options} {rng.choice(['', 'unique'])}"
+    options = LIBRARIES[seed % len(LIBRARIES)] + rng.choice(["", " delete"]) + rng.choice(["", " backup restore"])
     timeline, time = [], 2000
     while (time := time + rng.randint(300, 3000)) + (length := rng.choice([300, 1000, 3000])) < CALM * 1000:
         fault = rng.choice(FAULTS).format(host=rng.choice(hosts), length=length)

@@ -5,9 +5,6 @@ from typing import Any
 
 Event = dict[str, Any]
 
-# How a conflict begins whose deletion has had no effect.
-STAYS = "it was deleted under its former id"
-
 
 def writes_of(events: list[Event]) -> list[Event]:
     """A write is certain once it is committed, unless its file was then restored from an earlier backup."""
@@ -30,7 +27,7 @@ def writes_of(events: list[Event]) -> list[Event]:
 
 
 def judge(events: list[Event], hosts: int) -> tuple[list[str], Counter[str]]:
-    """Returns the violations, and how many writes were checked, or were refused or missed."""
+    """Returns the violations, and how many writes were checked, or were refused."""
     audits = [event for event in events if event["event"] == "audit"]
     if len(audits) != hosts:
         return [f"unfinished: {len(audits)} of {hosts} audits"], Counter()
@@ -41,15 +38,11 @@ def judge(events: list[Event], hosts: int) -> tuple[list[str], Counter[str]]:
     orders = [label for _, label, _, _ in tables["orders"]]
     found += [f"doubled: order {label}" for label, count in Counter(orders).items() if count > 1]
     found += [f"doubled: customer {label}" for label, count in Counter(labels.values()).items() if count > 1]
-    everything = writes_of(events)
-    # A statement by a former id may find no row, which the application is told.
-    writes = [write for write in everything if write.get("rows", 1) or not write["is_stale"]]
+    writes = writes_of(events)
     deleted = {write["reached"] for write in writes if write["action"] == "delete"}
-    for key, label, customer, meant in tables["orders"]:
-        is_listed_orphan = meant in deleted and customer not in labels and f"orders {key} refers to" in listed
-        found += [] if labels.get(customer) == meant or is_listed_orphan else [f"wrong-row: order {label}"]
-    # The statements of an ORM may delete a customer's orders although the last one finds no customer.
-    cancelled = {label: (write, meant) for write in everything for label, meant in write.get("orders", {}).items()}
+    for _, label, customer, meant in tables["orders"]:
+        found += [] if labels.get(customer) == meant else [f"wrong-row: order {label}"]
+    cancelled = {label: (write, meant) for write in writes for label, meant in write.get("orders", {}).items()}
     for label, (write, meant) in cancelled.items():
         found += [] if meant == write["meant"] else [f"wrong-row: order {label} was deleted with {write['meant']}"]
         found += [f"resurrected: order {label}"] if write["is_certain"] and label in orders else []
@@ -63,17 +56,16 @@ def judge(events: list[Event], hosts: int) -> tuple[list[str], Counter[str]]:
         if later["reached"] == write["reached"]
         and (later["old"] == write["value"] or has_restore and later["old"] != write["old"])
     }
-    counts = Counter(missed=len(everything) - len(writes), refused=sum(event["event"] == "refused" for event in events))
+    counts = Counter(refused=sum(event["event"] == "refused" for event in events))
     for write in writes:
         action, value, row = write["action"], write["value"], write.get("reached", write["value"])
         if row != write.get("meant", row):
             found.append(f"wrong-row: {action} {value} on {write['host']} has reached {row}, not {write['meant']}")
         if not write["is_certain"] or action == "count":
             continue
-        counts.update(checked=1, stale=write.get("is_stale", 0))
+        counts.update(checked=1)
         if action == "delete":
-            keys = [key for key, label in labels.items() if label == row]
-            found += [f"resurrected: customer {row}" for key in keys if f"customers {key}: {STAYS}" not in listed]
+            found += [f"resurrected: customer {row}"] if row in notes else []
         elif row not in deleted and value not in cancelled:
             is_kept = {"customer": row in notes, "order": value in orders, "note": notes.get(row) == value}[action]
             if not is_kept and (action != "note" or value not in replaced and value not in listed):

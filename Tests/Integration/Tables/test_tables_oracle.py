@@ -12,8 +12,8 @@ def write(action, value, **fields):
     ]
 
 
-def change(action, value, reached="ann", old=None, rows=1, is_stale=False):
-    return write(action, value, meant="ann", reached=reached, old=old, rows=rows, is_stale=is_stale)
+def change(action, value, reached="ann", old=None):
+    return write(action, value, meant="ann", reached=reached, old=old)
 
 
 def audit(note=None, orders=(), hits=0, conflicts=""):
@@ -42,35 +42,32 @@ class OracleTests(unittest.TestCase):
         self.check("wrong-row", change("note", "x", reached="bob") + audit(conflicts="x"))
         self.check("wrong-row", audit(orders=[[1, "o", 1, "bob"]]))
         self.check("doubled", audit(orders=[[1, "o", 1, "ann"], [2, "o", 1, "ann"]]))
-
-    def test_a_write_by_a_former_id_takes_effect_unless_the_application_is_told(self):
-        self.check("lost", change("note", "x", is_stale=True) + audit())
-        self.check("", change("note", "x", is_stale=True, rows=0) + audit())
-        self.check("lost", change("note", "x", rows=0) + audit())
-        self.check("", change("order", "o")[:1] + [{"event": "refused", "host": "n1", "value": "o"}] + audit())
-        self.check("", change("delete", "d") + audit(conflicts="customers 1: it was deleted under its former id 7"))
         copied = audit()
         copied[0]["tables"]["customers"].append([2, "ann", None])
         self.check("doubled", copied)
 
-    def test_a_deletion_that_misses_its_customer_may_delete_the_orders_of_no_other(self):
-        def deletion(meant):
-            return write("delete", "d", meant="ann", reached="ann", rows=0, is_stale=True, orders={"o": meant})
+    def test_a_refused_write_is_not_expected(self):
+        self.check("", change("order", "o")[:1] + [{"event": "refused", "host": "n1", "value": "o"}] + audit())
 
-        self.check("", change("order", "o") + deletion("ann") + audit())
-        self.check("wrong-row", change("order", "o") + deletion("bob") + audit())
-        self.check("resurrected", change("order", "o") + deletion("ann") + audit(orders=[[1, "o", 1, "ann"]]))
+    def test_a_deletion_takes_the_orders_of_its_customer_and_of_no_other(self):
+        def deletion(meant, orders=()):
+            end = audit(orders=orders)
+            end[0]["tables"]["customers"] = []
+            return change("order", "o") + write("delete", "d", meant="ann", reached="ann", orders={"o": meant}) + end
+
+        self.check("", deletion("ann"))
+        self.check("wrong-row", deletion("bob"))
+        self.check("resurrected wrong-row", deletion("ann", [[1, "o", 1, "ann"]]))
 
     def test_a_refused_write_may_precede_a_restore(self):
         names = ("backup", "refused", "restore")
         backup, refused, restore = ([{"event": name, "host": "n1", "value": "o"}] for name in names)
         self.check("", backup + change("order", "o")[:1] + refused + restore + audit())
 
-    def test_an_orphan_is_listed(self):
-        for rules, conflicts in (("wrong-row", ""), ("", "orders 5 refers to a row")):
-            end = audit(orders=[[5, "o", 1, "ann"]], conflicts=conflicts)
-            end[0]["tables"]["customers"] = []
-            self.check(rules, change("delete", "d") + end)
+    def test_no_order_is_an_orphan(self):
+        end = audit(orders=[[5, "o", 1, "ann"]], conflicts="orders 5 refers to a row")
+        end[0]["tables"]["customers"] = []
+        self.check("wrong-row", change("delete", "d") + end)
 
     def test_increments_count_once_unless_a_restore_may_have_undone_them(self):
         backup, restore = ([{"event": name, "host": "n1"}] for name in ("backup", "restore"))

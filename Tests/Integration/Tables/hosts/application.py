@@ -26,39 +26,36 @@ class Application:
     def __init__(self, library: str, options: list[str]) -> None:
         sys.path.append(os.environ["MESH_FILES"] + "/packages")
         self.options, self.library = options, importlib.import_module(f"with_{library}")
-        self.store = self.library.Store(options)
+        self.store = self.library.Store()
         # The library's own connection, through which the journal learns what a write is about to find.
         self.database = self.store.connection
         self.database.execute("PRAGMA synchronous = FULL")
         # The label of the customer that each id had when it was read, and what the library has made of it.
-        self.held: dict[int, tuple[str, Any]] = {}
+        self.held: dict[str, tuple[str, Any]] = {}
 
     def create(self) -> None:
         self.database.execute("PRAGMA journal_mode = WAL")
         self.store.create()
         self.database.execute("INSERT INTO pages VALUES ('home', 0)")
 
-    def find(self, column: str, value: object) -> Any:
-        return self.database.execute(f"SELECT label, note FROM customers WHERE {column} = ?", [value]).fetchone()
+    def find(self, key: str) -> Any:
+        return self.database.execute("SELECT label, note FROM customers WHERE id = ?", [key]).fetchone()
 
     def write(self, action: str, value: str) -> dict[str, Any]:
         if action == "count":
             self.store.count()
             return {"action": action}
-        for key, (label, _) in list(self.held.items()):
-            if not self.find("id", key) and not self.find("label", label):
-                del self.held[key]
+        self.held = {key: held for key, held in self.held.items() if self.find(key)}
         if action == "customer" or not self.held:
             key = self.store.add_customer(value)
             self.held[key] = value, self.store.load(key)
             return {"action": "customer"}
         key, (meant, customer) = random.choice(list(self.held.items())[-4:])
-        found = self.find("id", key)
-        label, old = found or self.find("label", meant)
+        label, old = self.find(key)
         arguments = {"order": [value, meant], "note": [value], "delete": []}[action]
         before = self.orders() if action == "delete" else set()
-        count = getattr(self.store, action)(customer, *arguments)
-        write = {"action": action, "meant": meant, "reached": label, "old": old, "is_stale": not found, "rows": count}
+        getattr(self.store, action)(customer, *arguments)
+        write = {"action": action, "meant": meant, "reached": label, "old": old}
         return write | {"orders": dict(sorted(before - self.orders())) if before else {}}
 
     def orders(self) -> set[tuple[str, str]]:
@@ -70,7 +67,8 @@ class Application:
         action = random.choices(allowed, [weights[name] for name in allowed])[0]
         if action == "read":
             with self.store.transaction():
-                for key, label in self.database.execute("SELECT id, label FROM customers ORDER BY id DESC LIMIT 2"):
+                newest = "SELECT id, label FROM customers ORDER BY rowid DESC LIMIT 2"
+                for key, label in self.database.execute(newest):
                     self.held.setdefault(key, (label, self.store.load(key)))
         elif action == "backup":
             record("backup")

@@ -1,7 +1,7 @@
 """The application's data through Django, with the settings of the guide; a customer is an object in memory."""
 
 import copy
-import sys
+import uuid
 from typing import Any
 
 import django
@@ -13,13 +13,13 @@ OPTIONS = {"transaction_mode": "IMMEDIATE", "timeout": 30}
 settings.configure(
     DATABASES={"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "app.db", "OPTIONS": OPTIONS}},
     INSTALLED_APPS=[__name__],
-    DEFAULT_AUTO_FIELD="django.db.models.BigAutoField",
 )
 django.setup()
 
 
 class Customer(models.Model):
-    label = models.TextField(unique="unique" in sys.argv)
+    id = models.UUIDField(primary_key=True, default=uuid.uuid4)
+    label = models.TextField()
     note = models.TextField(null=True)
 
     class Meta:
@@ -27,6 +27,7 @@ class Customer(models.Model):
 
 
 class Order(models.Model):
+    id = models.UUIDField(primary_key=True, default=uuid.uuid4)
     label = models.TextField()
     customer = models.ForeignKey(Customer, models.CASCADE, db_column="customer")
     meant = models.TextField()
@@ -44,7 +45,7 @@ class Page(models.Model):
 
 
 class Store:
-    def __init__(self, options: list[str]) -> None:
+    def __init__(self) -> None:
         connection.ensure_connection()
         self.connection, self.transaction = connection.connection, transaction.atomic
 
@@ -53,24 +54,22 @@ class Store:
             for model in (Customer, Order, Page):
                 editor.create_model(model)
 
-    def load(self, key: int) -> Any:
+    def load(self, key: str) -> Any:
         return Customer.objects.get(pk=key)
 
-    def add_customer(self, label: str) -> int:
-        return int(Customer.objects.create(label=label).pk)
+    def add_customer(self, label: str) -> str:
+        return str(Customer.objects.create(label=label).pk.hex)
 
-    def order(self, customer: Any, label: str, meant: str) -> int:
+    def order(self, customer: Any, label: str, meant: str) -> None:
         Order.objects.create(label=label, customer=customer, meant=meant)
-        return 1
 
-    def note(self, customer: Any, text: str) -> int:
+    def note(self, customer: Any, text: str) -> None:
         customer.note = text
         customer.save()
-        return 1
 
-    def delete(self, customer: Any) -> int:
+    def delete(self, customer: Any) -> None:
         # Django takes the id from the object that it deletes.
-        return int(copy.copy(customer).delete()[1].get(Customer._meta.label, 0))
+        copy.copy(customer).delete()
 
     def count(self) -> None:
         Page.objects.update(hits=models.F("hits") + 1)

@@ -1,20 +1,18 @@
 """The application's data through peewee, which does not enforce foreign keys; a customer is an object in memory."""
 
 import functools
-import sys
+import uuid
 from typing import Any
 
 import peewee
-from playhouse.sqlite_ext import AutoIncrementField
 
 Refusal = peewee.IntegrityError
 database = peewee.SqliteDatabase("app.db", timeout=30)
-Key = AutoIncrementField if "autoincrement" in sys.argv else peewee.AutoField
 
 
 class Customer(database.Model):
-    id = Key()
-    label = peewee.TextField(unique="unique" in sys.argv)
+    id = peewee.UUIDField(primary_key=True, default=uuid.uuid4)
+    label = peewee.TextField()
     note = peewee.TextField(null=True)
 
     class Meta:
@@ -22,7 +20,7 @@ class Customer(database.Model):
 
 
 class Order(database.Model):
-    id = Key()
+    id = peewee.UUIDField(primary_key=True, default=uuid.uuid4)
     label = peewee.TextField()
     customer = peewee.ForeignKeyField(Customer, column_name="customer")
     meant = peewee.TextField()
@@ -40,28 +38,27 @@ class Page(database.Model):
 
 
 class Store:
-    def __init__(self, options: list[str]) -> None:
+    def __init__(self) -> None:
         self.connection, self.transaction = database.connection(), functools.partial(database.atomic, "IMMEDIATE")
 
     def create(self) -> None:
         database.create_tables([Customer, Order, Page])
 
-    def load(self, key: int) -> Any:
+    def load(self, key: str) -> Any:
         return Customer.get_by_id(key)
 
-    def add_customer(self, label: str) -> int:
-        return int(Customer.create(label=label).id)
+    def add_customer(self, label: str) -> str:
+        return str(Customer.create(label=label).id.hex)
 
-    def order(self, customer: Any, label: str, meant: str) -> int:
+    def order(self, customer: Any, label: str, meant: str) -> None:
         Order.create(label=label, customer=customer, meant=meant)
-        return 1
 
-    def note(self, customer: Any, text: str) -> int:
+    def note(self, customer: Any, text: str) -> None:
         customer.note = text
-        return int(customer.save())
+        customer.save()
 
-    def delete(self, customer: Any) -> int:
-        return int(customer.delete_instance(recursive=True))
+    def delete(self, customer: Any) -> None:
+        customer.delete_instance(recursive=True)
 
     def count(self) -> None:
         Page.update(hits=Page.hits + 1).execute()
