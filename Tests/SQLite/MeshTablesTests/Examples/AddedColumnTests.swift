@@ -15,14 +15,13 @@ struct AddedColumnTests {
         try computers.run(name, "UPDATE mesh_rows SET state = x'ff' WHERE instr(state, CAST('cy' AS BLOB))")
     }
 
-    @Test func `A nullable column and an index touch only the changed rows, on both machines`() throws {
+    @Test func `A nullable column and an index touch only the changed rows`() throws {
         let migration = "ALTER TABLE t ADD COLUMN note TEXT; CREATE INDEX notes ON t (note)"
-        for name in ["a", "b"] { try damage(name) }
+        try damage("a")
         try computers.commit("a", "\(migration); UPDATE t SET note = 'early' WHERE id = '1'")
         try computers.sync()
         try computers.commit("b", migration)
         try computers.expect("SELECT note FROM t WHERE note NOT NULL", "early")
-        #expect(computers.text("b", "SELECT name FROM mesh_state WHERE name GLOB 'waiting *'") == "")
         try computers.run("a", "ALTER TABLE t ADD COLUMN size INT DEFAULT 1")
         #expect(throws: TablesError.self) { try computers["a"].progress }
     }

@@ -68,7 +68,7 @@ import Testing
         #expect(try lost(computers) == [["k", isRebuild ? .null : 0]])
     }
 
-    @Test func `A write to the new column wins, and only an edit of the old one is listed`() throws {
+    @Test func `A write to the new column wins, and the converted edits are listed`() throws {
         let computers = try computers()
         try computers.commit("a", "UPDATE t SET price = 0 WHERE id = 'l'")
         try computers.exchange()
@@ -78,7 +78,7 @@ import Testing
         try computers.exchange()
         try computers.run("b", Self.conversion)
         try computers.expect(Self.cents, "5 5 300")
-        #expect(try lost(computers) == [["k", 0]])
+        #expect(try lost(computers) == [["k", 0], ["l", 0]])
     }
 
     @Test(arguments: [conversion, rebuild, fill])
@@ -92,7 +92,7 @@ import Testing
         try computers.exchange()
         try computers.run("b", "UPDATE t SET price = \(isRebuild ? "NULL" : "0") WHERE id = 'k'; " + migration)
         try computers.expect(Self.cents, "5 5 300")
-        #expect(try lost(computers) == [["k", isRebuild ? .null : 0]])
+        #expect(try lost(computers) == (isRebuild ? [["k", .null]] : [["k", 0], ["l", 0]]))
     }
 
     @Test func `An edit of a kept column that becomes the default is listed if a write beats it`() throws {
@@ -106,7 +106,7 @@ import Testing
         try computers.exchange()
         try computers.run("b", Self.fill)
         try computers.expect(Self.cents, "5 5 300")
-        #expect(try lost(computers) == [["k", 0]])
+        #expect(try lost(computers) == [["k", 0], ["l", 0]])
     }
 
     @Test func `An edit of a column that stays does not replace a generated value`() throws {

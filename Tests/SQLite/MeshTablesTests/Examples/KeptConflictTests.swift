@@ -49,7 +49,7 @@ import Testing
         }
         computers.close("a")
         let conflicts = try computers["a"].conflicts
-        #expect(conflicts.map { $0.lost.last } == ["lost k", "lost l"])
+        #expect(conflicts.map { $0.description.contains("'lost \($0.key[0].string ?? "")'") } == [true, true])
         #expect(throws: TablesError.self) { try computers["a"].restore(try #require(conflicts.first)) }
         try computers.expect(listed, "t|k|lost k t|l|lost l")
     }

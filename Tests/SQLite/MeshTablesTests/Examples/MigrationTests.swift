@@ -42,6 +42,8 @@ import Testing
         try computers.commit("a", "UPDATE t SET n = n + 10")
         for name in ["a", "b"] {
             if name == "b" { try computers.run("b", "UPDATE t SET title = 'oat', n = n + 100 WHERE id = 'k'") }
+            // An unseen edit would be a part of the fill of the new column.
+            if migration.0[0].contains("n, name)") { _ = try computers[name].progress }
             for step in migration.0 {
                 try computers.run(name, step)
                 if syncsBetweenSteps { try computers.exchange() }

@@ -10,7 +10,9 @@ import Testing
         CREATE TRIGGER logged AFTER INSERT ON posts BEGIN INSERT INTO log VALUES (NEW.id); END;
         """
 
-    @Test func `A computer that has yet to relax a constraint has no orphans, and gets the rows when it does`() throws {
+    @Test func `A computer that has yet to relax a constraint lists orphans, and gets their parent when it does`()
+        throws
+    {
         let computers = try Computers(
             "CREATE TABLE users (id INT PRIMARY KEY NOT NULL, login NOT NULL);" + Self.children, ["posts", "users"])
         let rebuild = """
@@ -22,11 +24,12 @@ import Testing
         try computers.run("a", "INSERT INTO users VALUES (1, NULL); INSERT INTO posts VALUES ('p', 1, NULL)")
         try computers.sync()
         try computers.run("a", "INSERT INTO posts VALUES ('q', NULL, 'p')")
-        try computers.expect("PRAGMA foreign_key_check", "")
-        #expect(try computers["b"].parkedRows.count == 3)
+        try computers.sync()
+        #expect(try computers["b"].parkedRows.count == 1 && computers["b"].orphans.map { $0.key } == [["p"]])
         try computers.run("b", rebuild)
         try computers.expect("SELECT * FROM posts ORDER BY id", "p|1| q||p")
         try computers.expect("SELECT * FROM log ORDER BY post", "p q")
+        try computers.expect("PRAGMA foreign_key_check", "")
     }
 
     /// Returns two databases of which `b` has parked the row 2, because only it has a constraint.

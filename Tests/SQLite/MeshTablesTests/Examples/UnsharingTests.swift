@@ -11,7 +11,7 @@ import Testing
     }
 
     @Test(arguments: ["ON DELETE CASCADE", ""])
-    func `A deletion that waits for its table reaches the children that it had not seen`(action: String) throws {
+    func `A deletion that waits for its table leaves its children as listed orphans`(action: String) throws {
         let computers = try computers("t PRIMARY KEY NOT NULL, u REFERENCES u \(action)")
         try computers.run("b", "INSERT INTO u VALUES (1, 'b'), (2, 'c'); INSERT INTO p VALUES ('known', 1)")
         try computers.sync()
@@ -20,8 +20,8 @@ import Testing
         try computers.sync()
         try computers.commit("a", "INSERT INTO p VALUES ('new', 2)")
         try computers["a"].share(["u", "p"])
-        try computers.expect(Self.parents, "known|")
-        #expect(try computers["a"].conflicts.map { $0.lost } == [["new", 2]])
+        try computers.expect(Self.parents, "known| new|")
+        for name in ["a", "b"] { #expect(try Set(computers[name].orphans.map { $0.key }) == [["known"], ["new"]]) }
     }
 
     @Test func `Unsharing the parent of a shared table pauses, until it is shared again`() throws {

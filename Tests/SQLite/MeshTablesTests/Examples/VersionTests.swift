@@ -30,7 +30,7 @@ import Testing
         try computers.expectNoWaiting()
     }
 
-    @Test(arguments: ["a sync edit sync b", "edit a sync b", "edit b a", "a edit b", "edit sync a b", "a unseen b"])
+    @Test(arguments: ["a sync edit sync b", "edit a sync b", "edit b a", "a edit b", "edit sync a b"])
     func `An edit before the conversion is converted once`(order: String) throws {
         let computers = try computers()
         let edit = "UPDATE t SET price = 3 WHERE id = 'k'; INSERT INTO t VALUES ('m', 4)"
@@ -38,7 +38,6 @@ import Testing
             switch step {
             case "sync": try computers.exchange()
             case "edit": try computers.commit("b", edit)
-            case "unseen": try computers.run("b", edit)
             default: try computers.commit(String(step), Self.conversion)
             }
         }
@@ -66,6 +65,14 @@ import Testing
         for name in order { try computers.commit(name, Self.conversion) }
         try computers.expect(Self.prices, "400 200")
         for name in order { #expect(try computers[name].conflicts.contains { $0.lost == [300] }) }
+    }
+
+    @Test func `An edit that is first seen with the conversion is a part of it, and is kept or listed`() throws {
+        let computers = try computers()
+        try computers.commit("a", Self.conversion)
+        try computers.commit("b", "UPDATE t SET price = 3 WHERE id = 'k'; " + Self.conversion)
+        try computers.expect(
+            "SELECT price FROM t UNION ALL SELECT lost_value FROM mesh_lost_values ORDER BY 1", "100 200 300")
     }
 
     @Test func `A new version without changed rows holds nothing`() throws {

@@ -182,6 +182,6 @@ struct ShrunkScenarioTests {
         if isCompacted { steps.append(.compact(replica: 1, ignoring: nil)) }
         steps.append(.restore(replica: 0, .copyWithSidecar))
         steps.append(Self.write(0, "UPDATE parent SET note = 7000004 WHERE code = 2"))
-        check(reaches: isCompacted ? .rowsResent : .restored, steps)
+        check(reaches: isCompacted ? .compacted : .restored, steps)
     }
 }
