@@ -3,7 +3,7 @@ import MeshCore
 /// The databases with which a file syncs.
 package struct DatabaseGroup: Equatable, Sendable {
     package let name: String
-    /// The name that the file had when it was last told its group, without folder and extension.
+    /// The path that the file had when it was last told its group; up to format 4 without folder and extension.
     package let fileName: String
     /// Whether the operator has chosen the name; an earlier release may have taken that of the file.
     package let isChosen: Bool

@@ -25,22 +25,9 @@ public final class SharedDatabase {
     /// How often the file was found to lack batches that it had held, as it does after a restore.
     package var rewindCount: Int { batchLog.rewindCount }
 
-    /// The settings of the file for work without the write lock; see ``DatabaseFile``.
-    package var defersBookkeeping: Bool {
-        get { file.defersBookkeeping }
-        set { file.defersBookkeeping = newValue }
-    }
-    package var worksInSlices: Bool {
-        get { file.worksInSlices }
-        set { file.worksInSlices = newValue }
-    }
     package var pace: Pace {
         get { file.pace }
         set { file.pace = newValue }
-    }
-    package var longestSlice: Int {
-        get { file.longestSlice }
-        set { file.longestSlice = newValue }
     }
     package var timeOfWrite: (_ note: Instant, _ now: Instant) -> Instant {
         get { clock.timeOfWrite }

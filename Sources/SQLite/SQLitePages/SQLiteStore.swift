@@ -48,7 +48,10 @@ package final class SQLiteStore: ReplicaStore {
 
     /// Whether a database has the triggers with which several writers share tables.
     package static func sharesTables(_ path: String) throws(PageFailure) -> Bool {
-        try PageConnection(path).run("SELECT 1 FROM sqlite_schema WHERE type = 'trigger' AND sql GLOB '*mesh_notes*'")
+        let connection: PageConnection = try PageConnection(path)
+        // This also reads a schema that SQLite cannot parse.
+        try connection.run("PRAGMA writable_schema = ON")
+        return try connection.run("SELECT 1 FROM sqlite_schema WHERE type = 'trigger' AND sql GLOB '*mesh_notes*'")
             != nil
     }
 

@@ -66,7 +66,11 @@ enum Attach {
             let database = try SharedDatabase.inspecting(options.path)
             guard try database.pauseReason != nil else { throw UsageError("syncing is not paused") }
             try database.resume(keeping: rows)
-        case "--release": try SharedDatabase.inspecting(options.path).releaseHeldChanges()
+            for notice in database.takeNotices() { Console.print(notice) }
+        case "--release":
+            let database = try SharedDatabase.inspecting(options.path)
+            try database.releaseHeldChanges()
+            for notice in database.takeNotices() { Console.print(notice) }
         case "--revert-to": try revert(options)
         default:
             let syncLoop = try attach(options.tables, options)

@@ -57,12 +57,15 @@ struct AttachOptions {
 
     /// Returns the group that the database is to be in, given the one that it remembers.
     func group(remembered: DatabaseGroup?) throws(UsageError) -> DatabaseGroup {
-        let fileName = URL(fileURLWithPath: path).deletingPathExtension().lastPathComponent
-        guard let remembered, self["--name"] == nil else { return DatabaseGroup(name: try name, fileName: fileName) }
-        guard remembered.fileName != fileName || !remembered.isChosen else { return remembered }
+        let place: String = URL(fileURLWithPath: path).resolvingSymlinksInPath().path
+        guard let remembered, self["--name"] == nil else { return DatabaseGroup(name: try name, fileName: place) }
+        let stem: String = URL(fileURLWithPath: path).deletingPathExtension().lastPathComponent
+        if remembered.isChosen, [place, stem].contains(remembered.fileName) {
+            return DatabaseGroup(name: remembered.name, fileName: place)
+        }
         // A copy may be meant as another machine's replica, or as a test database.
         let fact: String =
-            remembered.isChosen ? "is a copy of a database, or was renamed" : "has taken its name from its file"
+            remembered.isChosen ? "is a copy of a database, or was moved" : "has taken its name from its file"
         throw UsageError(
             "\(path) \(fact): add --name \(remembered.name) to sync with the same databases as before, or another name to "
                 + "keep it apart")

@@ -4,7 +4,7 @@ extension SharedDatabase {
     /// Opens a database that takes the write lock from the application only briefly, and not for local changes.
     static func deferring(_ path: String) throws -> SharedDatabase {
         let database = try SharedDatabase(recovered: path)
-        (database.defersBookkeeping, database.worksInSlices) = (true, true)
+        (database.pace.defersBookkeeping, database.pace.worksInSlices) = (true, true)
         return database
     }
 

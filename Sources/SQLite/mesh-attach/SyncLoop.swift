@@ -123,6 +123,8 @@ final class SyncLoop {
         if remembered != group { try database.join(group) }
         if let reason = try database.pauseReason {
             wasPaused = true
+            // The pause matters more to the operator than a node that is down, and the next step tries again.
+            try? exchange.announcePause()
             throw TablesError.paused(reason)
         }
         if Swift.exchange(&wasPaused, with: false) { Console.print("syncing goes on") }

@@ -148,7 +148,7 @@ extension Capture {
     /// Captures the local changes; if all migrations only share new tables, each of those just gets a note.
     func collectOrPostpone(after migrations: [Int64: Migration]) throws(TablesError) {
         let new: [Table] = catalog.tables.filter { migrations[$0.id] != nil }
-        var postpones: Bool = file.worksInSlices && file.journal != nil && !new.isEmpty
+        var postpones: Bool = file.pace.worksInSlices && file.journal != nil && !new.isEmpty
         for table in new where postpones {
             postpones = migrations[table.id]?.isFirstShare == true ? try !store.hasStoredRows(table) : false
         }

@@ -42,7 +42,7 @@ extension ChangeCollector {
     private func addRestoration(
         of value: SQLValue, _ field: TableLayout.Field, over state: RowState, tag: UInt64, to entries: inout [Entry]
     ) -> Bool {
-        guard field.rule == .counter, let restored = restoredCounters[field.id], let new = value.integer else {
+        guard field.rule == .counter, let restored = touch.restoredCounters[field.id], let new = value.integer else {
             return false
         }
         entries += state.overwriting(field.id, by: version.author)
@@ -94,7 +94,7 @@ extension ChangeCollector {
         // A higher rank would replace the zero to which the increments of an inserted row are added.
         let isPlain = value == fill.frequent || row.state.has(.count, field.id)
         let first = columnFill(value, declared: fill.declared, isPlain: isPlain, field, of: row.table)
-        guard let entry = try first.entry(for: row, isNoted: isNoted, in: store) else { return }
+        guard let entry = try first.entry(for: row, isNoted: touch.isNoted, in: store) else { return }
         entries.append(entry)
         if entry.rank > .declaredDefault { backfills.insert("\(row.table.name).\(field.name)") }
     }
@@ -156,8 +156,9 @@ extension ChangeCollector {
         {
             // Every machine converts its own copy, so this loses against an edit, and against the conversion of one.
             let written: [Entry] = state[field.id].filter { $0.kind == .value && $0.isLive }
-            let source = written.map { $0.rank == .write ? $0.version.stamp : $0.provenance.source }.reduce(
+            var source = written.map { $0.rank == .write ? $0.version.stamp : $0.provenance.source }.reduce(
                 Provenance.unknown, max)
+            if touch.isNotedAgain { source = HybridLogicalClock.Stamp(source.rawValue + 1) }
             (entry.rank, entry.provenance) = (.backfill, Provenance(seen: source, source: source))
         }
         if case .integer(let new) = value {

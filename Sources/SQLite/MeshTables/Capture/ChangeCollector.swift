@@ -6,14 +6,12 @@ final class ChangeCollector: DatabasePart, UsesClock, UsesCatalog, UsesStore, Us
 {
     private(set) var touched: [Int64: TouchedRows] = [:]
     var migrations: [Int64: Migration] = [:]
-    /// The version of the row that is being collected.
+    /// The row that is being collected.
+    private(set) var touch: TouchedRows.Touch = TouchedRows.Touch(key: [])
+    /// The version of its changes.
     var version: WriteVersion = .none
-    /// The counters of that row at the time of a copy, if it was written both before and after it.
-    private(set) var inheritedCounters: [Int: SQLValue]?
-    /// The values to which restoring a conflict has set counters of that row, by column ID.
-    var restoredCounters: [Int: Int64] = [:]
-    /// Whether a trigger has noted that row, as it does for a backfill.
-    private(set) var isNoted: Bool = false
+    /// Its counters at the time of a copy, if it was written both before and after that.
+    var inheritedCounters: [Int: SQLValue]? { touch.isInherited ? nil : touch.inheritedCounters }
     /// Whether triggers have noted all that happened to that row.
     private(set) var isFullyNoted: Bool = true
     private var tablesWithDeletions: Set<Int64> = []
@@ -69,19 +67,17 @@ final class ChangeCollector: DatabasePart, UsesClock, UsesCatalog, UsesStore, Us
         } else {
             version = unnotedVersion ?? clock.version(isInherited: touch.isInherited)
         }
-        isNoted = touch.isNoted
+        self.touch = touch
         isFullyNoted = touch.isNoted && migration?.hasLostTriggers != true
-        inheritedCounters = touch.isInherited ? nil : touch.inheritedCounters
-        restoredCounters = touch.restoredCounters
     }
 
     /// Adds the entries of an inserted or updated row to the next batch.
     private func write(_ entries: [Entry], to row: Row, predecessor: EncodedKey?) throws(TablesError) {
         if version.author != clock.author {
-            try restores.recordInherited(entries, of: row, version: version, isNoted: isNoted)
+            try restores.recordInherited(entries, of: row, version: version, isNoted: touch.isNoted)
         } else if let inheritance = clock.inheritance {
             let counts: [Entry] = entries.filter { $0.kind == .count }
-            try restores.recordInherited(counts, of: row, version: inheritance.version, isNoted: isNoted)
+            try restores.recordInherited(counts, of: row, version: inheritance.version, isNoted: touch.isNoted)
         }
         if !isFullyNoted, entries.contains(where: { $0.rank == .write }) {
             transaction.hasUnnotedChanges = true
@@ -267,6 +263,8 @@ final class ChangeCollector: DatabasePart, UsesClock, UsesCatalog, UsesStore, Us
         }
         let predecessor = predecessor == row.id ? nil : predecessor
         if !entries.isEmpty || predecessor != nil { try write(entries, to: row, predecessor: predecessor) }
+        // A conversion can lose against a write that was concurrent with the value which it replaces.
+        if migration?.converts == true, try !store.view(of: row.table, layout).isCurrent(row) { store.markChanged(row) }
         if isReverted { try conflictLog.recordLostRow(row.shown, row, isReplaced: true) }
         if isChanged { try store.save(row) }
     }

@@ -18,6 +18,8 @@ final class TouchedRows {
         var time: Instant?
         /// Whether a trigger has noted the row, as opposed to a comparison.
         var isNoted: Bool = false
+        /// Whether it was noted more than once, so that one statement of a migration does not explain its changes.
+        var isNotedAgain: Bool = false
         /// The key that the row had before updates changed it.
         var formerKey: [SQLValue]?
         /// Whether all notes are from before this file was copied or restored.
@@ -84,7 +86,7 @@ final class TouchedRows {
         if event == .update { lastUpdatedKey = key }
         guard let index = index(of: key) else { return }
         let earlier = touches[index]
-        touches[index].isNoted = true
+        (touches[index].isNoted, touches[index].isNotedAgain) = (true, earlier.isNoted)
         if tag > 0 { touches[index].time = Instant(nanoseconds: Int64(truncatingIfNeeded: tag >> 12) &* 1_000_000) }
         touches[index].isVacated = event == .deletion
         touches[index].isEditedSinceInsertion = earlier.insertion != nil && !earlier.isVacated

@@ -13,10 +13,13 @@ public struct Conflict: Hashable, Sendable, CustomStringConvertible {
     package var explanation: String?
     /// The names of the columns of the lost values.
     var names: [String] = []
+    /// By name: the values that a lost row had in columns which the table lacks.
+    var otherValues: [String: SQLValue] = [:]
 
     public var description: String {
         let row = "\(table) \(key.map { $0.description }.joined(separator: ", "))"
-        let value = lost.map { $0.description }.joined(separator: ", ")
+        let others: [String] = otherValues.map { "\($0) = \($1)" }.sorted()
+        let value = (lost.map { $0.description } + others).joined(separator: ", ")
         if let column, let explanation { return "\(row): \(column) became \(value), \(explanation)" }
         if let explanation { return "\(row): \(explanation)\(lost.isEmpty ? "" : "; it held \(value)")" }
         return column.map { "\(row): \($0) was also \(value)" } ?? "\(row): deleted, but changed to \(value)"

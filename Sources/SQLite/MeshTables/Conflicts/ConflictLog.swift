@@ -90,9 +90,11 @@ final class ConflictLog: DatabasePart, UsesClock, UsesCatalog, UsesStore {
             let fallback = try connection.evaluate(default: table.layout?.fields.first { $0.id == id }?.defaultValue)
             lost.append(table.key.firstIndex(of: id).map { key[$0] } ?? values[id] ?? fallback)
         }
+        let others = values.filter { table.columns.indices.contains($0) && !ids.contains($0) && $1 != .null }
         return Conflict(
             id: record.id, table: table.name, key: key, column: nil, lost: lost, explanation: record.column.string,
-            names: ids.map(table.name(of:)))
+            names: ids.map(table.name(of:)),
+            otherValues: Dictionary(others.map { (table.name(of: $0), $1) }) { first, _ in first })
     }
 
     @_optimize(none)
@@ -313,7 +315,9 @@ final class ConflictLog: DatabasePart, UsesClock, UsesCatalog, UsesStore {
     @_optimize(none)
     private func export(_ conflict: Conflict) throws(TablesError) {
         let key: SQLValue = try connection.readableKey(conflict.key)
-        let cells: [[SQLValue]] = zip(conflict.names, conflict.lost).map { [SQLValue($0), $1] }
+        let cells: [[SQLValue]] =
+            zip(conflict.names, conflict.lost).map { [SQLValue($0), $1] }
+            + conflict.otherValues.map { [SQLValue($0), $1] }
         let ofCell: String = conflict.explanation == nil ? "overwritten" : "written twice"
         let reason: String = conflict.column == nil ? conflict.explanation ?? "deleted or replaced" : ofCell
         for cell in cells.isEmpty ? [[.null, .null]] : cells {

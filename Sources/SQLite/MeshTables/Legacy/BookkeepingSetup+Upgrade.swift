@@ -38,7 +38,10 @@ extension BookkeepingSetup {
         try connection.raiseFormat(to: Bookkeeping.layoutFormat)
         // The unsent changes have lost their notes.
         try connection.set(MigrationReview.answerSetting, to: SQLValue(KeptRows.local.rawValue))
-        for row in rows { try store.save(row) }
+        for row in rows {
+            try store.save(row)
+            if row.state.isAlive, row.shownKey == nil { try parking.setReason("a constraint refuses it", for: row) }
+        }
         try keepLegacyConflicts()
         try conflictLog.upgrade()
         notify("the bookkeeping was upgraded from format 1, whose mesh cannot open it any more")

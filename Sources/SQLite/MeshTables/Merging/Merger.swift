@@ -118,7 +118,8 @@ final class Merger: DatabasePart, UsesClock, UsesBatchLog, UsesCatalog, UsesStor
             }
             let entries = mapping.local(change.entries)
             if isNew, change.predecessor == nil, !changes.isRepair, !childTables.contains(row.table.id),
-                !row.table.isBehind, let layout = row.table.writableLayout, !layout.hasTriggers
+                !row.table.isBehind, let layout = row.table.writableLayout, !layout.hasTriggers,
+                try !restores.hasInheritedRows
             {
                 if writer?.table !== row.table {
                     writer = TableWriter(of: row.table, layout, for: self)

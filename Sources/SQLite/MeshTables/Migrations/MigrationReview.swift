@@ -72,7 +72,9 @@ final class MigrationReview: DatabasePart, UsesCatalog, UsesStore, UsesInstaller
                 table.isShared = false
                 return nil
             }
-            reasons.append("\(table.name) no longer exists; bring it back, or run --unshare \(table.name)")
+            reasons.append(
+                "\(table.name) no longer exists; bring it back, also if it was rebuilt under a new name, and rename it "
+                    + "once syncing goes on, or run --unshare \(table.name)")
             return nil
         }
         let isTracked: Bool = tracker?.table.folded == definition.name.folded
@@ -80,7 +82,9 @@ final class MigrationReview: DatabasePart, UsesCatalog, UsesStore, UsesInstaller
         var ids: [Int?] = renamedColumns(of: table, in: definition, tracked: tracked)
         for (index, column) in definition.columns.enumerated() where ids[index] == nil {
             guard let id = table.column(everNamed: column.name) else { continue }
-            if ids.contains(id) || definition.index(of: table.name(of: id)).map({ $0 != index }) == true {
+            let names: [String] =
+                [table.name(of: id)] + zip(table.presentColumns, tracked).filter { $0.0 == id }.map { $0.1 }
+            if ids.contains(id) || names.compactMap(definition.index).contains(where: { $0 != index }) {
                 reasons.append(
                     "\(table.name).\(column.name) has the former name of another column, so that changes from other "
                         + "machines could reach the wrong one; rename it")

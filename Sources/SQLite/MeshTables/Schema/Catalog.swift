@@ -13,7 +13,7 @@ final class Catalog: DatabasePart {
     /// SQLite's `schema_version` and the revision of `mesh_tables` when the records were loaded.
     private(set) var loadedSchema: (version: Int64, revision: SQLValue)?
 
-    /// Why nothing is captured or merged; it holds until the schema or the records change.
+    /// Why nothing is captured or merged; it holds until the ``schemaSignature`` or the records change.
     var pause: String?
     /// The ``ApplicationVersion``s since a migration has last changed a row, the current one last.
     var versions: [String] = []
@@ -50,7 +50,8 @@ final class Catalog: DatabasePart {
     func loadTables() throws(TablesError) -> Bool {
         let version = try connection.integer("PRAGMA schema_version")
         let isLoaded =
-            version == loadedSchema?.version ? try connection.setting("revision") == loadedSchema?.revision : false
+            version == loadedSchema?.version && pause == nil
+            ? try connection.setting("revision") == loadedSchema?.revision : false
         if !isLoaded {
             loadedSchema = nil
             guard try connection.hasAllBookkeeping, try connection.setting("schema") == schemaSignature else {
@@ -64,8 +65,17 @@ final class Catalog: DatabasePart {
     }
 
     /// A digest of the whole schema, which differs from that of the formats whose rules were other ones.
+    ///
+    /// During a pause it also says which tables are empty, because a rebuild may fill one in a later transaction.
     private var schemaSignature: SQLValue {
-        get throws(TablesError) { SQLValue(unsigned: try connection.schemaDigest() &+ UInt64(Bookkeeping.format)) }
+        get throws(TablesError) {
+            var parts: [SQLValue] = [SQLValue(unsigned: try connection.schemaDigest()), .integer(Bookkeeping.format)]
+            let query: String = "SELECT s.name FROM mesh_tables JOIN sqlite_schema AS s USING (name) WHERE rootpage > 0"
+            for name in try connection.setting("paused") == .null ? [] : connection.strings(query) {
+                parts.append((try? connection.hasRow(in: name)) == true ? 1 : 0)
+            }
+            return SQLValue(unsigned: parts.digest)
+        }
     }
 
     func readTables() throws(TablesError) {
@@ -93,8 +103,8 @@ final class Catalog: DatabasePart {
         guard isChanged || loadedSchema == nil || hasRequests else { return }
         let revision = SQLValue.integer(.random(in: .min ... .max))
         try connection.set("revision", to: revision)
-        try connection.set("schema", to: hasRequests ? .null : try schemaSignature)
         try connection.set("paused", to: pause.map { SQLValue($0) } ?? .null)
+        try connection.set("schema", to: hasRequests ? .null : try schemaSignature)
         try connection.set("versions", toNames: versions)
         if pause == nil {
             try connection.set(Self.versionSetting, to: .integer(try otherSchemaChanges))

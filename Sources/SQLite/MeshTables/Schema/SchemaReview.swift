@@ -119,7 +119,9 @@ struct SchemaReview {
                 index.origin == "c"
                 ? "\(table.name) (index \(index.name))" : place(index.parts.map(\.column), in: table)
             if index.origin == "pk", !index.parts.allSatisfy(\.isBinary) {
-                findings.reasons.append("\(columns): with a collation, two machines can spell one key differently")
+                findings.reasons.append(
+                    "\(columns): with a collation, two machines can spell one key differently; "
+                        + "without it, references must have the spelling of their key")
                 let lists: [Range<Int>] = rewrite.clauses("primary").map { $0..<rewrite.tokens.endOfGroup(at: $0 + 2) }
                 for range in key.compactMap(rewrite.definition) + lists {
                     for clause in rewrite.clauses("collate", in: range) { findings.rewrite.removeClause(at: clause) }
@@ -206,7 +208,8 @@ struct SchemaReview {
         for trigger in triggers.sorted(by: { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }) {
             let (name, sql) = (trigger.name, SQLTokens(trigger.sql))
             let readsRows = zip(sql.all, sql.all.dropFirst()).contains { $0 != "delete" && $1 == "from" }
-            let condition = cells(of: table, in: sql.all.drop { $0 != "on" }.dropFirst(2))
+            let condition = cells(
+                of: table, in: zip(sql.all, sql.all.dropFirst()).filter { $0.0 == "new" || $0.0 == "old" }.map { $0.1 })
             let isRule = sql.all.contains("raise") && (readsRows || Set(condition).count > 1)
             let deletes = sql.statements("delete").contains { isShared($0.table) }
             let updates = sql.statements("update").filter { $0.table == table.name.folded }

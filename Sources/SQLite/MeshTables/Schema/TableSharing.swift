@@ -19,7 +19,7 @@ final class TableSharing: DatabasePart, UsesCatalog, UsesConflictLog, UsesMatche
                 try conflictLog.setUnlistedColumns(ids, of: table)
             }
         }
-        if file.worksInSlices { try transactions.flushBookkeeping() }
+        if file.pace.worksInSlices { try transactions.flushBookkeeping() }
     }
 
     /// Stops sharing a table, or waiting for one.
@@ -96,7 +96,7 @@ final class TableSharing: DatabasePart, UsesCatalog, UsesConflictLog, UsesMatche
             guard let table = catalog.sharedTable(named: request.name) else {
                 // The new name of a table waits for the operator's answer.
                 let isRenamed: Bool = try connection.triggers().contains {
-                    $0.owner != nil && $0.table.folded == request.name.folded
+                    $0.owner.flatMap(catalog.table)?.isShared == true && $0.table.folded == request.name.folded
                 }
                 if !isRenamed { new.append(request) }
                 continue

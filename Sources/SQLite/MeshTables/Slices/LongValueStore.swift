@@ -108,7 +108,7 @@ final class LongValueStore: DatabasePart {
         }
         guard size > 0 else { return false }
         try connection.run("COMMIT")
-        file.longestSlice = max(file.longestSlice, weight)
+        file.pace.longestSlice = max(file.pace.longestSlice, weight)
         return true
     }
 

@@ -6,6 +6,12 @@ package struct Pace {
     /// How long a slice should take; up to that, SQLite's busy handler tries again at least every 25 ms.
     private static let target: Interval = .milliseconds(80)
 
+    /// Whether a first exchange, and many batches at once, are divided too.
+    package var worksInSlices: Bool = false
+    /// Whether local changes are captured into the journal, without the write lock.
+    package var defersBookkeeping: Bool = false
+    /// The most stored rows that one transaction has read and written while it held the write lock.
+    package var longestSlice: Int = 0
     /// The rows of the first slice, which take about ``target``; work of no more rows is not divided.
     package var rowCount: Int = 4_000
     /// How often a transaction may read or write a stored row before it is rehearsed; about the work of a slice.

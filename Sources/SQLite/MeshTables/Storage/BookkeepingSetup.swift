@@ -3,7 +3,7 @@ import MeshCore
 /// Creates, upgrades and repairs the bookkeeping tables, under the write lock.
 ///
 /// Afterwards all of them exist in the current format. What a dropped table held is derived again where possible.
-final class BookkeepingSetup: DatabasePart, UsesCatalog, UsesStore, UsesConflictLog {
+final class BookkeepingSetup: DatabasePart, UsesCatalog, UsesStore, UsesConflictLog, UsesParking {
     /// Creates, upgrades or repairs the bookkeeping tables, and reads the records of the shared tables.
     ///
     /// - Returns: Whether `mesh_notes` was missing.
@@ -14,6 +14,7 @@ final class BookkeepingSetup: DatabasePart, UsesCatalog, UsesStore, UsesConflict
             try upgradeFromFormat1()
             return true
         }
+        try connection.run(Bookkeeping.allTables)
         if found.contains("mesh_tables") { try catalog.readTables() }
         // A redo log cannot be replayed without all tables, and may be half done.
         let isTorn = try connection.committedRedoLog != .null && found.count < Bookkeeping.columns.count

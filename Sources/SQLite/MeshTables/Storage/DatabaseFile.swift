@@ -13,13 +13,7 @@ final class DatabaseFile {
     var hooks: ConnectionHooks
     var sidecar: Sidecar
     var journal: Journal?
-    /// Whether local changes are captured into the journal, without the write lock.
-    var defersBookkeeping: Bool = false
-    /// Whether a first exchange, and many batches at once, are divided into several transactions.
-    var worksInSlices: Bool = false
     var pace: Pace = Pace()
-    /// The most stored rows that one transaction has read and written while it held the write lock.
-    var longestSlice: Int = 0
     /// The current transaction, or the last one.
     var transaction: Transaction = Transaction() { didSet { transactionDidChange() } }
     /// Lets the other parts discard what they keep for one transaction.

@@ -37,7 +37,7 @@ final class TransactionRunner: DatabasePart, UsesClock, UsesLongValues, UsesBatc
             return nil
         }
         if try file.hasNotes() {
-            guard file.defersBookkeeping, let journal = file.journal else { return nil }
+            guard file.pace.defersBookkeeping, let journal = file.journal else { return nil }
             try journal.start(author: clock.author, after: transaction.progress[clock.author])
             try capture.collectLocalChanges()
             if !transaction.needsLock, try capture.hasDeferredFirstShare { try unshownRows.postponeProjection() }
@@ -83,7 +83,7 @@ final class TransactionRunner: DatabasePart, UsesClock, UsesLongValues, UsesBatc
 
     private func catchUp(peer: SyncProgress) throws(TablesError) {
         // The journal is only created under the write lock, so no other writer overlooks it.
-        if !transaction.isRehearsal { try file.lockJournal(creates: file.defersBookkeeping) }
+        if !transaction.isRehearsal { try file.lockJournal(creates: file.pace.defersBookkeeping) }
         let hasRedoLog = try connection.committedRedoLog != .null
         if hasRedoLog, try file.hasPartsToReplay { throw file.interruption(for: .replayRedoLog) }
         if file.takesDetours, try file.hasLongJournal { throw file.interruption(for: .moveJournal) }
@@ -100,7 +100,7 @@ final class TransactionRunner: DatabasePart, UsesClock, UsesLongValues, UsesBatc
         let isOriginal = try clock.isOriginal(peer: peer)
         guard !isLoaded || catalog.pause == nil else { return }
         // Without a journal, every large transaction would otherwise cost a copy of the file.
-        if file.takesDetours, file.worksInSlices || !isLoaded || !isOriginal {
+        if file.takesDetours, file.pace.worksInSlices || !isLoaded || !isOriginal {
             transaction.rowLimit = transaction.rowCount + file.pace.rowLimit
             try file.expectRows(
                 Int(try connection.integer("SELECT max(n) - (SELECT min(n) FROM mesh_notes) FROM mesh_notes")))
@@ -223,7 +223,7 @@ extension TransactionRunner {
         try file.begin("BEGIN IMMEDIATE", attempt)
         let start = SharedDatabase.systemTime()
         defer {
-            file.longestSlice = max(file.longestSlice, attempt.rowCount)
+            file.pace.longestSlice = max(file.pace.longestSlice, attempt.rowCount)
             file.end()
         }
         do throws(TablesError) {
@@ -246,7 +246,7 @@ extension TransactionRunner {
 
     /// Explains a long lock, unless only the machine was slow.
     private func reportLock(heldFor duration: Interval) {
-        guard file.worksInSlices, duration >= file.pace.longLock, transaction.rowCount > file.pace.rowLimit else {
+        guard file.pace.worksInSlices, duration >= file.pace.longLock, transaction.rowCount > file.pace.rowLimit else {
             return
         }
         let cause = transaction.reasonForLongLock ?? "a large transaction or missed changes had to appear at once"

@@ -72,7 +72,7 @@ final class Transactions: DatabasePart, UsesCatalog, UsesRunner, UsesLongMerge {
     func flushBookkeeping() throws(TablesError) {
         // The journal is created under the write lock, which the application's next commit should not have to wait for.
         let hasWork = try withCurrentState {
-            file.overlay != nil || file.defersBookkeeping && file.journal == nil && !file.sidecar.database.isEmpty
+            file.overlay != nil || file.pace.defersBookkeeping && file.journal == nil && !file.sidecar.database.isEmpty
         }
         if hasWork { try withTransaction(whilePaused: true) {} }
     }

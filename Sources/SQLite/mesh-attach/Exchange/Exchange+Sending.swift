@@ -76,6 +76,15 @@ extension Exchange {
         return isDone
     }
 
+    /// Tells the peers that this database neither sends nor applies changes; the next ``send()`` ends that.
+    func announcePause() throws {
+        guard sent.hasStatus, !status.isPaused else { return }
+        var new: PeerProgress = status
+        new.isPaused = true
+        try channel.write([("\(id.rawValue)", Base64Codec.encode(new))])
+        status = new
+    }
+
     /// Deletes the logged batches that all peers have applied, unless that was done recently.
     func compactIfDue() throws {
         guard Clocks.now - compactionTime > Self.cleanupInterval, peers.unreadable.isEmpty else { return }
@@ -111,7 +120,7 @@ extension Exchange {
     /// Returns this database's progress if it should be published now.
     private func statusToPublish(_ progress: SyncProgress) throws -> PeerProgress? {
         var new = try identified(status)
-        new.progress = progress
+        (new.progress, new.isPaused) = (progress, false)
         new.compacted = try database.compacted
         new.snapshotSource =
             peers.statuses.sorted { $0.key < $1.key }.first { !progress.covers($0.value.compacted) }?.key
@@ -124,7 +133,7 @@ extension Exchange {
             || new.unusedNames != status.unusedNames
             || new.time > status.time + 86_400
         let isDue = hasChanged && Clocks.now - sent.statusTime > Self.statusInterval
-        return !sent.hasStatus || new.snapshotSource != status.snapshotSource || isDue ? new : nil
+        return !sent.hasStatus || status.isPaused || new.snapshotSource != status.snapshotSource || isDue ? new : nil
     }
 
     // MARK: - Batches

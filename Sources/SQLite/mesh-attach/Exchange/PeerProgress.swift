@@ -26,6 +26,7 @@ struct PeerProgress: Equatable, WireCodable {
     var hasChosenName: Bool = true
     /// Hashes of the names of the tables and columns that the database has dropped or unshared, in ascending order.
     var unusedNames: [UInt64] = []
+    var isPaused: Bool = false
 
     /// Why changes cannot be exchanged in both directions with this database.
     var incompatibility: String? {
@@ -34,7 +35,7 @@ struct PeerProgress: Equatable, WireCodable {
         } else if format > Self.currentFormat {
             "its changes were written by a newer mesh, and are kept until this machine is upgraded"
         } else {
-            nil
+            isPaused ? "its syncing is paused, and its --status says why" : nil
         }
     }
 
@@ -59,8 +60,9 @@ struct PeerProgress: Equatable, WireCodable {
         writer.number(incarnation)
         writer.number(format)
         writer.flag(hasChosenName)
-        // Two unused lists.
-        for _ in 0..<2 { writer.number(0) }
+        // An unused list.
+        writer.number(0)
+        writer.flag(isPaused)
         for hash in unusedNames { writer.fixed64(hash) }
     }
 
@@ -78,7 +80,7 @@ struct PeerProgress: Equatable, WireCodable {
             self.hasChosenName = try reader.flag()
             for _ in 0..<(try reader.count(each: 8, limit: 1_024)) { _ = try reader.fixed64() }
         }
-        _ = try reader.bytes(limit: 65_536)
+        if format > 3 { self.isPaused = try reader.flag() } else { _ = try reader.bytes(limit: 65_536) }
         while reader.remaining > 0 { unusedNames.append(try reader.fixed64()) }
     }
 }

@@ -176,7 +176,7 @@ import Testing
         let computers = try Computers(
             "CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL, n); INSERT INTO t VALUES ('k', 0)",
             [SharedTable("t", counters: ["n"])])
-        try computers["a"].defersBookkeeping = true
+        try computers["a"].pace.defersBookkeeping = true
         try computers.commit("a", "UPDATE t SET n = n + 1")
         let (author, application) = (try computers["a"].author, try #require(ExternalWriter(computers.path("a"))))
         for count in 2...4 {

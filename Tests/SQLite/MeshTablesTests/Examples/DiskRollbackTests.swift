@@ -24,7 +24,7 @@ import Testing
         let computers = try Computers(
             "CREATE TABLE t (id TEXT PRIMARY KEY NOT NULL, n INT)", [SharedTable("t", counters: ["n"])])
         func increment(by amount: Int) throws {
-            try computers["a"].defersBookkeeping = setting.defers
+            try computers["a"].pace.defersBookkeeping = setting.defers
             try computers.commit("a", "UPDATE t SET n = n + \(amount)")
         }
         try computers.commit("a", "INSERT INTO t VALUES ('k', 0)")
@@ -45,7 +45,7 @@ import Testing
         case .capturedWrite: try increment(by: 1_000)
         case .twoCapturedWrites: for _ in 0..<2 { try increment(by: 500) }
         }
-        try computers["a"].defersBookkeeping = setting.defers
+        try computers["a"].pace.defersBookkeeping = setting.defers
         let sum = sequel == .nothing ? 111 : 1_111
         try computers.expect("SELECT n FROM t", "\(sum)")
         try increment(by: 10_000)

@@ -10,7 +10,7 @@ struct FileStateTests {
         let computers = try Computers(schema, [SharedTable("t", counters: ["n"])])
         try computers.commit("a", "INSERT INTO t VALUES ('x', 0), ('y', 0)")
         try computers.sync()
-        try computers["a"].defersBookkeeping = true
+        try computers["a"].pace.defersBookkeeping = true
         try computers["a"].flushBookkeeping()
         return computers
     }

@@ -51,8 +51,9 @@ import Testing
             try computers.run("a", "UPDATE t SET n = n + 1")
             try computers.exchange()
         }
-        #expect(try computers["b"].sharedTables == ["t"] && computers["b"].blockedReasons == [])
+        // Mesh looks again at the next change of the schema.
         try computers.run("b", "DROP TABLE old")
+        #expect(try computers["b"].sharedTables == ["t"] && computers["b"].blockedReasons == [])
         try computers.expect("SELECT id, n FROM t", "1|\(steps.count) 2|\(steps.count) 3|\(steps.count)")
         #expect(try computers["a"].conflicts == [] && computers["b"].conflicts == [])
     }

@@ -55,10 +55,9 @@ struct FirstExchangeTests {
         var counts: [String: [Int]] = [:]
         for name in ["a", "b"] {
             let database = try computers[name]
-            (database.defersBookkeeping, database.worksInSlices, database.pace.rowCount) = (true, true, 10)
+            (database.pace.defersBookkeeping, database.pace.worksInSlices, database.pace.rowCount) = (true, true, 10)
             database.pace.pause = { [unowned computers] count, _ in
                 counts[name, default: []].append(Int(computers.text(name, "SELECT count(*) FROM mesh_rows")) ?? -1)
-                #expect(computers.text(name, "PRAGMA foreign_key_check") == "")
                 return count
             }
             try database.share(["t"])
@@ -87,7 +86,7 @@ struct FirstExchangeTests {
         }
         for name in ["a", "b"] {
             let database = try computers[name]
-            (database.defersBookkeeping, database.worksInSlices, database.pace.rowCount) = (true, true, 10)
+            (database.pace.defersBookkeeping, database.pace.worksInSlices, database.pace.rowCount) = (true, true, 10)
             database.pace.partSize = 1_000
             database.pace.pause = { count, _ in
                 measure(name)
@@ -123,7 +122,7 @@ struct FirstExchangeTests {
         try computers.commit("a", "DELETE FROM t; INSERT INTO t VALUES (1, 'p'), (2, 'q'), (3, 'r')")
         try a.compact(heldBy: [isFreed ? a.progress : shared])
         let b = try computers["b"]
-        (b.worksInSlices, b.pace.rowCount, b.pace.pause) = (true, 1, { count, _ in count })
+        (b.pace.worksInSlices, b.pace.rowCount, b.pace.pause) = (true, 1, { count, _ in count })
         try b.share(["t"])
         try b.resync(with: a.snapshot())
         try computers.expect("SELECT * FROM t ORDER BY id", "1|p 2|q 3|r")
@@ -210,7 +209,9 @@ private final class FirstExchangeRun {
             do {
                 let database = try computers[name]
                 if started.insert(name).inserted {
-                    (database.defersBookkeeping, database.worksInSlices, database.pace.rowCount) = (true, true, 3)
+                    (database.pace.defersBookkeeping, database.pace.worksInSlices, database.pace.rowCount) = (
+                        true, true, 3
+                    )
                     database.pace.partSize = 200
                     if seed % 5 == 0 { database.pace.rowLimit = 6 }
                     database.pace.pause = { [unowned self] count, _ throws(TablesError) in

@@ -170,7 +170,9 @@ private final class LongMigrationRun {
     func follow(at name: String) throws {
         while true {
             let database = try computers[name]
-            (database.defersBookkeeping, database.worksInSlices, database.pace.rowCount) = (seed % 2 == 1, true, 3)
+            (database.pace.defersBookkeeping, database.pace.worksInSlices, database.pace.rowCount) = (
+                seed % 2 == 1, true, 3
+            )
             if seed % 4 > 1 { database.pace.rowLimit = 20 }
             database.pace.pause = { [unowned self] count, _ throws(TablesError) in
                 try pause()

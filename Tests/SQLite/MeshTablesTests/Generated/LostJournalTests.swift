@@ -35,7 +35,7 @@ struct LostJournalTests {
         for _ in 0..<draw(5) { try write() }
         try computers["a"].join(DatabaseGroup(name: "g", fileName: "a"))
         try computers.sync()
-        try computers["a"].defersBookkeeping = true
+        try computers["a"].pace.defersBookkeeping = true
         try computers["a"].flushBookkeeping()
         for _ in 0...draw(2) {
             history.append("-- shared")

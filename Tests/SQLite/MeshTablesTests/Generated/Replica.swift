@@ -84,7 +84,9 @@ final class Replica {
             return now - .milliseconds(Int64(Random(seed: count).bits(1) % 4) * 50)
         }
         // As in `mesh attach`, but with slices of two rows.
-        (database.defersBookkeeping, database.worksInSlices) = (scenario.defersBookkeeping, scenario.defersBookkeeping)
+        (database.pace.defersBookkeeping, database.pace.worksInSlices) = (
+            scenario.defersBookkeeping, scenario.defersBookkeeping
+        )
         (database.pace.rowCount, database.pace.pause) = (2, { count, _ in count })
         // Half of the processes rehearse nearly every migration.
         if Random(seed: database.author.rawValue).bits(1) % 2 == 0 { database.pace.rowLimit = 4 }

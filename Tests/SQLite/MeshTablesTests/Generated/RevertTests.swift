@@ -70,7 +70,7 @@ struct RevertTests {
         for name in ["a", "b"] { try computers.run(name, "CREATE TABLE t (id INT PRIMARY KEY NOT NULL)") }
         try computers.run("a", "INSERT INTO t VALUES (1), (2), (3), (4), (5), (6)")
         let b = try computers["b"]
-        (b.worksInSlices, b.pace.rowCount) = (true, 2)
+        (b.pace.worksInSlices, b.pace.rowCount) = (true, 2)
         b.pace.pause = { [unowned computers] count, _ in
             if computers.text("b", "SELECT count(*) FROM t") == "2" {
                 #expect(throws: Never.self) { try computers.run("b", "VACUUM INTO '\(computers.path("backup"))'") }

@@ -21,9 +21,9 @@ struct ShortLockTests {
         for sql in ["INSERT INTO t VALUES \(values)", "DELETE FROM t"] { try computers.commit("a", sql) }
         try computers.sync()
         let database = try computers["a"]
-        (database.longestSlice, database.pace.rowCount) = (0, 10)
+        (database.pace.longestSlice, database.pace.rowCount) = (0, 10)
         try computers.compact()
-        #expect(database.longestSlice == 10)
+        #expect(database.pace.longestSlice == 10)
         try computers.expect("SELECT count(*) FROM mesh_rows", "0")
     }
 
@@ -32,7 +32,7 @@ struct ShortLockTests {
         try computers.commit("a", "INSERT INTO t VALUES " + (1...50).map { "(\($0), 0)" }.joined(separator: ", "))
         try computers.sync()
         let database = try computers["b"]
-        (database.worksInSlices, database.pace.rowCount, database.pace.rowLimit) = (true, 5, 20)
+        (database.pace.worksInSlices, database.pace.rowCount, database.pace.rowLimit) = (true, 5, 20)
         var sums: Set<String> = []
         database.pace.longLock = .zero
         database.pace.pause = { [unowned computers] count, _ in
@@ -77,7 +77,7 @@ private final class ShortLockRun {
         (computers, self.seed) = (try Computers(seed: seed), seed)
         for name in ["a", "b"] {
             let database = try computers[name]
-            (database.defersBookkeeping, database.worksInSlices, database.pace.rowCount) = (true, true, 10)
+            (database.pace.defersBookkeeping, database.pace.worksInSlices, database.pace.rowCount) = (true, true, 10)
             database.pace.rowLimit = 80
             database.pace.pause = { [unowned self] count, _ in
                 guard name == "b", budget.count > 0, draw(8) == 0 else { return count }
@@ -235,8 +235,8 @@ private final class ShortLockRun {
         }
         for name in ["a", "b"] {
             let database = try computers[name]
-            #expect(database.longestSlice < Self.rowCount * 2 / 3, "\(kind) in \(name)")
-            database.longestSlice = 0
+            #expect(database.pace.longestSlice < Self.rowCount * 2 / 3, "\(kind) in \(name)")
+            database.pace.longestSlice = 0
         }
     }
 }

@@ -37,7 +37,7 @@ private final class Story {
 
     func attach() throws {
         history.append("-- attach")
-        try computers[name].defersBookkeeping = true
+        try computers[name].pace.defersBookkeeping = true
         try computers[name].flushBookkeeping()
         try computers.sync()
         for name in [name, "b"] where try computers[name].conflicts.contains(where: { $0.table == "c" }) {

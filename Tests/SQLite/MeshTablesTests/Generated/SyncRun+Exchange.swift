@@ -81,14 +81,16 @@ extension SyncRun {
             try sync()
         }
         // A file that was set back no longer has the batches which peers hold, so no later one depends on them.
-for replica in replicas where marks.contains(.restored) {
-    guard try replica.database().waitingChanges.contains(where: { $0.count > 0 && $0.isForSchema }) else { continue }
-    log(replica, "-- release the held changes")
-    try replica.database().releaseHeldChanges()
-    try sync()
-}
-if hasBypassedCapture { try repair() }
-// Peers can only send the lost batches again while their logs have them.
+        for replica in replicas where marks.contains(.restored) {
+            guard try replica.database().waitingChanges.contains(where: { $0.count > 0 && $0.isForSchema }) else {
+                continue
+            }
+            log(replica, "-- release the held changes")
+            try replica.database().releaseHeldChanges()
+            try sync()
+        }
+        if hasBypassedCapture { try repair() }
+        // Peers can only send the lost batches again while their logs have them.
         if hasForked, marks.contains(.compacted) { try verify() }
         try beforeChecks(self)
         try checkReplicas()
