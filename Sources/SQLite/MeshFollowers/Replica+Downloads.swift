@@ -157,7 +157,7 @@ extension Replica {
         }
         (nextDownload, isDamaged) = (now, false)
         guard current.isFromWriter else { return notices.append(.caughtUpWithFollower) }
-        if exchange(&syncedAt, with: now) == nil { notices.append(.synced) }
+        noteSync(at: now)
         fetchedFor = current.announced
         questions.open.removeAll { current.questions.contains($0) }
         questions.answered = Array((questions.answered + current.questions).suffix(ReplicaMessage.questionLimit))

@@ -16,6 +16,8 @@ package struct Replica<Store: ReplicaStore> {
         fileprivate(set) var database: UInt64
         fileprivate(set) var term: Term
         fileprivate(set) var status: ReplicaMessage.Status
+        /// Whether a new member has appeared on its node since it was last heard.
+        fileprivate var hasSuccessor: Bool = false
 
         package var location: Location { status.location }
     }
@@ -130,8 +132,11 @@ package struct Replica<Store: ReplicaStore> {
         var known: [RoleRecord.KnownPeer] = []
         for (member, peer) in peers {
             let silence: Interval = now - peer.heardAt
-            if silence > Self.memory { peers[member] = nil }
-            guard silence <= Self.memory, !isForeign(peer) else { continue }
+            // A file that is attached anew is another member, and its predecessor never returns.
+            let isGone: Bool =
+                silence > Self.memory || peer.hasSuccessor && !isReachable(peer, at: now) && !isWriter(peer)
+            if isGone { peers[member] = nil }
+            guard !isGone, !isForeign(peer) else { continue }
             let hours: UInt64 = UInt64(clamping: silence.nanoseconds / Self.hour.nanoseconds)
             known.append(
                 RoleRecord.KnownPeer(member: member, node: peer.node, silentHours: hours, location: peer.location))
@@ -163,10 +168,7 @@ package struct Replica<Store: ReplicaStore> {
         let peer: Peer = Peer(
             member: message.sender, node: node, heardAt: now, database: message.database, term: message.term,
             status: status)
-        // A file that is attached anew is another member, and its predecessor never returns.
-        for (member, old) in peers where old.node == node && !isReachable(old, at: now) && former == nil {
-            if !isWriter(old) { peers[member] = nil }
-        }
+        for (member, old) in peers where old.node == node && former == nil { peers[member]?.hasSuccessor = true }
         peers[message.sender] = peer
         if former.map({ isReachable($0, at: now) }) != true { nextStatus.known = now }
         if record.database == 0 { try change { $0.database = message.database } }
@@ -175,12 +177,14 @@ package struct Replica<Store: ReplicaStore> {
         guard message.database == record.database, record.database != 0 else { return }
         if message.term.supersedes(record.term) { try adopt(message.term, at: now) }
         guard isWriting(peer, at: now) else { return }
-        if status.checksum == checksum, !record.hasOwnChanges, record.hasContents { syncedAt = now }
+        if status.checksum == checksum, !record.hasOwnChanges, record.hasContents { noteSync(at: now) }
         if status.question != 0, !(questions.open + questions.answered).contains(status.question) {
             try rescan(at: now)
             ask(status.question)
         }
     }
+
+    mutating func noteSync(at now: Instant) { if exchange(&syncedAt, with: now) == nil { notices.append(.synced) } }
 
     // MARK: - The file and the record
 
@@ -281,7 +285,7 @@ package enum ReplicaNotice: Equatable, Sendable {
     case deposed
     /// The file has the writer's contents for the first time since the start, or since a new term.
     case synced
-    /// No writer can be reached, and the file has the contents of the newest follower.
+    /// No writer has answered yet, and the file has the contents of the newest follower.
     case caughtUpWithFollower
     case keptCopy(name: String)
     /// A node has another database of the same name.

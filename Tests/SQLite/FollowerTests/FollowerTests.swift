@@ -88,6 +88,18 @@ struct FollowerTests {
         #expect(try notes(in: newest.path) == ["first", "second"] && cluster.machines.flatMap(\.keptCopies).isEmpty)
     }
 
+    @Test("A follower that returns at once without its files is not waited for twice")
+    func lostFollower() throws {
+        try cluster.settle()
+        try follower.stop(cleanly: false)
+        for suffix in ["", "-wal", "-shm"] { try? FileManager.default.removeItem(atPath: follower.path + suffix) }
+        follower.saved = RoleRecord(member: 9)
+        try cluster.settle()
+        let question = try #require(try writer.replica?.verify(at: cluster.now))
+        try cluster.run(steps: 120)
+        #expect(writer.replica?.isVerified(question) == true && writer.replica?.members.count == 1)
+    }
+
     @Test("A crash that has lost nothing leaves no copy", arguments: [0, 1, 30])
     func crash(idleSteps: Int) throws {
         try cluster.settle()

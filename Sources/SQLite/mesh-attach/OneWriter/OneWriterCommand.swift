@@ -45,6 +45,11 @@ struct OneWriterCommand {
         func ask(_ request: ControlSocket.Request) throws -> Int32 {
             try ControlSocket.ask(request, options, database: path) ? 0 : 1
         }
+        if let name = options["--name"], options.action != "--detach", let own = try RoleFile.read(beside: path)?.name,
+            name != own
+        {
+            throw UsageError("\(options.path) is attached as \"\(own)\"; run --detach before you change that")
+        }
         switch options.action {
         case "--status": return try showStatus(options["--json"] == nil ? .text : .json) ? 0 : 1
         case "--metrics": return try showStatus(.metrics) ? 0 : 1
@@ -153,9 +158,6 @@ struct OneWriterCommand {
         defer { lock.removeUnlessAttached() }
         let saved: RoleFile? = try RoleFile.read(beside: path)
         let name: String = try saved?.name ?? options.name
-        guard options["--name"] ?? name == name else {
-            throw UsageError("\(options.path) is attached as \"\(name)\"; run --detach before you change that")
-        }
         if options["--one-writer"] != nil { try endSharing() }
         if saved == nil, try sharesTables() {
             throw UsageError("\(options.path) shares tables among several writers; add --one-writer to end that")

@@ -160,7 +160,7 @@ final class ReplicaLoop {
                 + ", so this file is read-only now"
         case .deposed: "another machine has become the writer by force, so this file is read-only now"
         case .synced: "this file has the writer's contents"
-        case .caughtUpWithFollower: "no writer can be reached, and this file has the contents of the newest follower"
+        case .caughtUpWithFollower: "this file has the contents of the newest follower"
         case .isCopy:
             "\(path) was moved, copied or replaced, so it follows; a writer that has only moved continues once all "
                 + "followers have answered"
