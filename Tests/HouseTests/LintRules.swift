@@ -74,7 +74,6 @@ enum LintRules {
         ("Node/MeshRuntime/Backup/BackupReader", "a backup is binary, and a changed line end in its header is damage"),
         ("Node/MeshIO/Files/FileDirectory", "it reads the process id in a lock file"),
         ("Harness/Campaigns/CampaignEngine/Guided/UnreachedCode", "it splits the output of the symbolizer"),
-        ("SQLite/mesh-attach/Console", "it splits its own message"),
         ("Commands/NodeCommands/RealProcesses/ChildProcess", "it waits for the lines of a child process"),
         ("Commands/SimulationCommands/Subcommands/CustomProtocols/HistorySubcommand", "it indents its own report"),
         ("Commands/SimulationCommands/Subcommands/Debugging/BisectSubcommand", "it splits the output of git"),

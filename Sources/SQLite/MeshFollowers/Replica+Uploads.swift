@@ -15,7 +15,7 @@ extension Replica {
     mutating func serve(_ request: ReplicaMessage.Request, of member: UInt64, at now: Instant) throws(Store.Failure) {
         if uploads[member]?.id != request.id {
             try refresh(at: now)
-            // The successor gets the last commits from the former writer, and without a writer anyone from who is ahead.
+            // The successor gets the last commits from the former writer, and anyone from a follower that is ahead.
             let isPredecessor: Bool = member == record.term.writer && checksum == record.term.base
             guard record.isWriter || isPredecessor || position > request.position else { return }
             uploads[member] = request.offset == 0 ? try makeUpload(for: request, at: now) : nil

@@ -58,8 +58,8 @@ extension SharedDatabase {
     /// Stops sharing a table, and keeps its rows.
     ///
     /// The database goes on storing what others write to the table. If it is shared again, it catches up, and
-    /// ``pauseReason`` asks about the updates and deletions in the meantime. For a table that only others share, this ends the report that changes
-    /// wait for it.
+    /// ``pauseReason`` asks about the updates and deletions in the meantime. For a table that only others share, this
+    /// ends the report that changes wait for it.
     public func unshare(_ table: String) throws(TablesError) { try TableSharing(for: self).unshare(table) }
 
     /// Why no change is sent or applied, and what the operator can do; `nil` unless syncing is paused.

@@ -17,10 +17,6 @@ extension SharedDatabase {
         return try errors + connection.validationErrors(for: tables, besides: shared)
     }
 
-    /// Returns what concurrent writes can break in tables that are not refused, as lines for the operator.
-    package static func hints(for tables: [String], in path: String) throws(TablesError) -> [String] {
-        try SchemaReview(Connection(path, isReadOnly: true), shared: tables, merged: []).hints
-    }
 }
 
 extension Connection {

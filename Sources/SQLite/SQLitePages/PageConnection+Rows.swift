@@ -22,7 +22,8 @@ extension PageConnection {
             // An unknown name in quotation marks would be a string, unless it is qualified.
             let columns: String = try column(
                 "SELECT printf('t.\"%w\" COLLATE BINARY', c.name) FROM other.sqlite_schema AS s, "
-                    + "pragma_table_info(s.name, 'other') AS c WHERE printf('\"%w\"', s.name) = \(literal(table)) AND s.type = 'table'"
+                    + "pragma_table_info(s.name, 'other') AS c "
+                    + "WHERE printf('\"%w\"', s.name) = \(literal(table)) AND s.type = 'table'"
             ).joined(separator: ", ")
             let rows: [String] = ["other", "main"].map {
                 "SELECT \(columns), row_number() OVER (PARTITION BY \(columns)) FROM \($0).\(table) AS t NOT INDEXED"

@@ -97,9 +97,6 @@ enum Attach {
             return false
         }
         Console.print("these tables can be shared: \(tables.map { $0.name }.joined(separator: ", "))")
-        for hint in try SharedDatabase.hints(for: copy.sharedTables, in: options.path) {
-            Console.print("hint: \(hint)")
-        }
         Console.print(
             "not checked: rules that only your application enforces, and values that it computes from what it has read")
         return true

@@ -67,8 +67,8 @@ struct AttachOptions {
         let fact: String =
             remembered.isChosen ? "is a copy of a database, or was moved" : "has taken its name from its file"
         throw UsageError(
-            "\(path) \(fact): add --name \(remembered.name) to sync with the same databases as before, or another name to "
-                + "keep it apart")
+            "\(path) \(fact): add --name \(remembered.name) to sync with the same databases as before, "
+                + "or another name to keep it apart")
     }
 
     /// The seconds between periodic comparisons with the peers; zero turns them off.

@@ -10,8 +10,8 @@ enum ModuleGraph {
 
     /// The folders under `Sources` that hold targets without being one.
     static let groups: [String] = [
-        "Harness", "Protocols", "Node", "SQLite", "Commands", "System", "Overlay", "DHT", "Vault", "BFT", "Rooms", "Signalling",
-        "Campaigns", "Programs", "Swift", "Services", "Channels",
+        "Harness", "Protocols", "Node", "SQLite", "Commands", "System", "Overlay", "DHT", "Vault", "BFT", "Rooms",
+        "Signalling", "Campaigns", "Programs", "Swift", "Services", "Channels",
     ]
 
     /// The allowed dependencies of each target; an unlisted target is a violation.

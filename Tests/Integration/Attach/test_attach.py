@@ -137,10 +137,11 @@ class VerificationTests(NotesTest):
         self.command("a", "--verify")
         self.assertEqual(verified(), [True, True])
         self.execute("a", "CREATE TABLE x AS SELECT * FROM tags; DROP TABLE tags; ALTER TABLE x RENAME TO tags")
-        self.assertEqual(verified(), [False, True])
-        # Without its key the table pauses a, which then begins no comparison.
+        self.assertFalse(verified()[0])
+        # Without its key the table pauses a, which tells b.
+        self.await_log("a", "syncing is paused")
         for name in self.names:
-            self.command(name, "--verify", status=1)
+            self.assertIn("syncing is paused", self.command(name, "--verify", status=1))
         self.assertEqual(verified(), [False, False])
 
 

@@ -1,5 +1,6 @@
 """What several writers leave to the operator: the name of a database, conflicts and going back."""
 
+import pathlib
 import shutil
 
 from cluster import ATTACH, ClusterTest
@@ -60,6 +61,10 @@ class ChoiceTests(ClusterTest):
         self.stop("a", kills=False)
         shutil.copy(self.path("a"), self.path("test"))
         self.assertIn("add --name app", self.mesh("attach", "a", "test.db", status=2))
+        other = pathlib.Path(self.path("a")).with_name("other")
+        other.mkdir()
+        shutil.copy(self.path("a"), other)
+        self.assertIn("add --name app", self.mesh("attach", "a", "other/a.db", status=2))
 
     def test_one_command_goes_back_on_all_machines(self):
         self.attach_all("--tables", "tags,posts")

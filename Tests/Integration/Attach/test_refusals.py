@@ -46,7 +46,3 @@ class RefusalTests(ClusterTest):
         for action, status in (["--dry-run"], 1), ([], 2):
             report = self.command("a", *TABLES, "--counters", "words.uses", *action, status=status)
             self.assertIn("already shared with different rules", report)
-
-    def test_a_hint_refuses_nothing(self):
-        self.execute("a", "CREATE TABLE trees (name TEXT PRIMARY KEY NOT NULL, parent REFERENCES trees)")
-        self.assertIn("can form a cycle", self.command("a", "--tables", "trees", "--dry-run"))

@@ -14,7 +14,7 @@ public struct Conflict: Hashable, Sendable, CustomStringConvertible {
     /// The names of the columns of the lost values.
     var names: [String] = []
     /// By name: the values that a lost row had in columns which the table lacks.
-    var otherValues: [String: SQLValue] = [:]
+    package var otherValues: [String: SQLValue] = [:]
 
     public var description: String {
         let row = "\(table) \(key.map { $0.description }.joined(separator: ", "))"

@@ -174,7 +174,7 @@ final class ConflictLog: DatabasePart, UsesClock, UsesCatalog, UsesStore {
 
     /// Records a row that was deleted by an author that had not seen its last change.
     ///
-    /// - Parameter isReplaced: Whether the row stays with other values, so that no later insertion can be its restoration.
+    /// - Parameter isReplaced: Whether the row stays with other values, so that no later insertion restores it.
     func recordLostRow(_ values: [SQLValue?], _ row: Row, isReplaced: Bool = false)
         throws(TablesError)
     {

@@ -2,8 +2,8 @@ import MeshCore
 
 /// Joins remote batches into the stored rows, each once and in causal order.
 ///
-/// A batch whose dependencies are missing, or whose schema differs, waits in `mesh_waiting`. Merging only marks rows as changed; the
-/// ``Projector`` then writes them to their tables.
+/// A batch whose dependencies are missing, or whose schema differs, waits in `mesh_waiting`. Merging only marks rows as
+/// changed; the ``Projector`` then writes them to their tables.
 final class Merger: DatabasePart, UsesClock, UsesBatchLog, UsesCatalog, UsesStore, UsesConflictLog, UsesEditor,
     UsesTombstones, UsesRestores, UsesMatcher, UsesAgreement
 {

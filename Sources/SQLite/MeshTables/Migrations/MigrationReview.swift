@@ -179,9 +179,8 @@ final class MigrationReview: DatabasePart, UsesCatalog, UsesStore, UsesInstaller
         }
         guard missing + changed > 0 else { return nil }
         plan.hasUnexplainedRows = true
-        return
-            "\(table.name) was rebuilt, migrated or unshared, and \(missing) of its rows are missing and \(changed) changed; "
-            + "--resume local sends that to all machines, and --resume shared takes the shared rows back"
+        return "\(table.name) was rebuilt, migrated or unshared, and \(missing) of its rows are missing and \(changed) "
+            + "changed; --resume local sends that to all machines, and --resume shared takes the shared rows back"
     }
 
     /// Returns the keys of the rows that triggers have noted, and of those that were deleted or got another key.

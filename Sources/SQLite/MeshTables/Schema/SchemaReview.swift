@@ -54,15 +54,6 @@ struct SchemaReview {
         return (lines + statements + ["COMMIT;", "PRAGMA legacy_alter_table = OFF;"]).joined(separator: "\n")
     }
 
-    /// What concurrent writes can break although nothing is lost.
-    var hints: [String] {
-        keys.filter { isShared($0.parent) && ($0.child == $0.parent || !isShared($0.child)) }.map { key in
-            key.child == key.parent
-                ? "\(key.child) refers to itself, so moves on two machines can form a cycle"
-                : "\(key.child) is not shared, but remote deletions in \(key.parent) reach its rows"
-        }
-    }
-
     @_optimize(none)
     private func rebuild(for findings: Findings) throws(TablesError) -> [String] {
         let name: String = findings.rewrite.table.name
@@ -106,8 +97,8 @@ struct SchemaReview {
         let isCopied: Bool = keys.contains { $0.child == table.name.folded && $0.childColumns == key }
         if table.hasRowidKey, !isCopied {
             findings.reasons.append(
-                "\(place(table.keyNames, in: table)): SQLite chooses the ids, so two machines give the same one to different rows; "
-                    + "a random id must be read with RETURNING, not last_insert_rowid()")
+                "\(place(table.keyNames, in: table)): SQLite chooses the ids, so two machines give the same one to "
+                    + "different rows; a random id must be read with RETURNING, not last_insert_rowid()")
             findings.rewrite.makeKeyRandom()
         }
         for column in table.key.map({ table.columns[$0] }) where !column.isNotNull && !table.hasRowidKey {

@@ -35,7 +35,7 @@ final class Rehearsal: DatabasePart, UsesClock, UsesCatalog, UsesLongValues {
             return .impossible(reason: "the disk has too little room for a temporary copy of the file")
         }
         defer { runner.catalog.invalidate() }
-        guard try connection.hasAllBookkeeping else { return .impossible(reason: "tables of Mesh were dropped") }
+        try repairBookkeeping(of: runner)
         try runner.longValues.moveJournalInSlices()
         try connection.run("INSERT OR IGNORE INTO mesh_state VALUES (?, random())", [SQLValue(setting)])
         try runner.installInterimTriggers()
@@ -49,6 +49,23 @@ final class Rehearsal: DatabasePart, UsesClock, UsesCatalog, UsesLongValues {
             return .impossible(reason: "the work on a temporary copy of the file has failed: \(message)")
         }
         return try rehearsal.commit(finishedBy: runner)
+    }
+
+    /// Creates dropped tables again, and leaves the comparison of the rows to the next transaction.
+    @_optimize(none)
+    private static func repairBookkeeping(of runner: TransactionRunner) throws(TablesError) {
+        let (file, connection) = (runner.file, runner.connection)
+        guard try !connection.hasAllBookkeeping else { return }
+        try file.begin("BEGIN IMMEDIATE", Transaction())
+        defer { file.end() }
+        try file.takeJournal(hasLostNotes: try runner.setup.prepareBookkeeping())
+        // The existing triggers keep writing notes, so the new table needs all their columns.
+        try file.widenNotes(to: 2 + (runner.catalog.tables.map { $0.key.count }.max() ?? 0))
+        try runner.catalog.saveTables()
+        try connection.remove("schema")
+        try connection.run("COMMIT")
+        try file.journal?.commit()
+        file.publishNotices()
     }
 
     private init?(_ runner: TransactionRunner) throws(TablesError) {

@@ -54,8 +54,8 @@ final class AuthorClock: DatabasePart {
         if isAheadOfClock {
             let lead = transaction.progress[author].lead(over: wallClock()).nanoseconds / 1_000_000_000
             notify(
-                "the clock is \(lead) s behind this file's last write, so it is or was wrong; writes follow it from now on"
-            )
+                "the clock is \(lead) s behind this file's last write, so it is or was wrong; "
+                    + "writes follow it from now on")
         }
         try takeNewAuthor()
     }

@@ -60,8 +60,6 @@ extension Compactor {
 
     var unusedNames: Set<UInt64> {
         var (unused, used): (Set<UInt64>, Set<UInt64>) = ([], [])
-        let hasAny = catalog.tables.contains { (Entry.wholeRow..<$0.columns.count).contains(where: $0.isGone) }
-        guard hasAny else { return [] }
         for table in catalog.tables {
             for id in Entry.wholeRow..<table.columns.count {
                 if table.isInUse(id) { used.formUnion(table.nameHashes(id)) }

@@ -156,7 +156,8 @@ final class ReplicaLoop {
         switch notice {
         case .becameWriter(let isForced): "this is the writer now\(isForced ? ", by force" : "")"
         case .handedOver(let node):
-            "the role of the writer has gone to \(replica.members.first(where: replica.isWriter)?.location.text ?? "\(node)")"
+            "the role of the writer has gone to "
+                + (replica.members.first(where: replica.isWriter)?.location.text ?? "\(node)")
                 + ", so this file is read-only now"
         case .deposed: "another machine has become the writer by force, so this file is read-only now"
         case .synced: "this file has the writer's contents"
@@ -242,7 +243,8 @@ final class ReplicaLoop {
         var lines: [String] = [isEqual ? "equal to the writer's file" : "not verified: no writer has answered"]
         if replica.record.isWriter {
             lines = replica.members.map {
-                "\($0.location.text ?? "\($0.node)"): \(replica.hasAnswered(question, peer: $0) ? "equal" : "not verified")"
+                let result: String = replica.hasAnswered(question, peer: $0) ? "equal" : "not verified"
+                return "\($0.location.text ?? "\($0.node)"): \(result)"
             }
             if lines.isEmpty { lines = ["not verified: no follower is known"] }
         }

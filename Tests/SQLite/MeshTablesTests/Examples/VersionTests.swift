@@ -67,12 +67,26 @@ import Testing
         for name in order { #expect(try computers[name].conflicts.contains { $0.lost == [300] }) }
     }
 
-    @Test func `An edit that is first seen with the conversion is a part of it, and is kept or listed`() throws {
+    @Test func `An edit that is first seen with the conversion wins against the converted former value`() throws {
         let computers = try computers()
         try computers.commit("a", Self.conversion)
         try computers.commit("b", "UPDATE t SET price = 3 WHERE id = 'k'; " + Self.conversion)
-        try computers.expect(
-            "SELECT price FROM t UNION ALL SELECT lost_value FROM mesh_lost_values ORDER BY 1", "100 200 300")
+        try computers.expect(Self.prices, "300 200")
+    }
+
+    @Test func `A conversion that loses against an older concurrent write leaves its own table too`() throws {
+        let computers = try computers()
+        for (name, price) in [("a", 3), ("b", 4)] {
+            try computers.commit(name, "UPDATE t SET price = \(price) WHERE id = 'k'")
+        }
+        try computers.sync()
+        let rebuild =
+            "CREATE TABLE u (id TEXT PRIMARY KEY NOT NULL, price INT); INSERT INTO u SELECT * FROM t; "
+            + "DROP TABLE t; ALTER TABLE u RENAME TO t; PRAGMA user_version = 2"
+        try computers.commit("b", "UPDATE t SET price = 5 WHERE id = 'k'; " + rebuild)
+        try computers.commit("a", rebuild)
+        try computers.expect("SELECT price FROM t WHERE id = 'k' UNION SELECT lost_value FROM mesh_lost_values", "3 5")
+        try computers.expect("SELECT price FROM t WHERE id = 'k'", "3")
     }
 
     @Test func `A new version without changed rows holds nothing`() throws {

@@ -123,7 +123,8 @@ struct GeneratedSyncTests {
         scenario.comparesTriggerCounts = damage.hasSingleWriter
         scenario.schema = [
             "CREATE TABLE parent (id INT PRIMARY KEY NOT NULL, marker, note, size DEFAULT 1 CHECK (size < 5))",
-            "CREATE TABLE child (name PRIMARY KEY NOT NULL, parent_id REFERENCES parent ON DELETE CASCADE, witness, total INT)",
+            "CREATE TABLE child (name PRIMARY KEY NOT NULL, parent_id REFERENCES parent ON DELETE CASCADE, "
+                + "witness, total INT)",
             "CREATE TABLE local_audit (source, operation)",
         ]
         scenario.ids = [

@@ -30,7 +30,8 @@ final class RefusalTests {
         ("t (\(key), a, \"check\", CONSTRAINT c CHECK (a IS NOT \"check\"))", "t(a, check): changes"),
         ("t (\(key), a, b AS (a) REFERENCES t ON DELETE CASCADE)", "t.b: a foreign key's action"),
         (
-            "t (\(key), a, n); CREATE TRIGGER up AFTER UPDATE OF a ON t BEGIN UPDATE t SET n = n + 1 WHERE id = NEW.id; END",
+            "t (\(key), a, n); CREATE TRIGGER up AFTER UPDATE OF a ON t "
+                + "BEGIN UPDATE t SET n = n + 1 WHERE id = NEW.id; END",
             "t.n: the trigger up"
         ),
     ])
@@ -45,6 +46,12 @@ final class RefusalTests {
         #expect(application.error(running: try remedy(in: text)) == nil)
         try database.share(["t"])
         #expect(try database.pauseReason == nil && application.text("SELECT id, a FROM t") == "7|7\n")
+    }
+
+    @Test func `A column that is named like a keyword is not read by every trigger`() throws {
+        let trigger = "CREATE TRIGGER one BEFORE UPDATE ON t WHEN NEW.a = 2 BEGIN SELECT RAISE(IGNORE); END"
+        try #require(ExternalWriter(path)?.run("CREATE TABLE t (\(Self.key), a, [select]); \(trigger)") == true)
+        #expect(try refusal(of: ["t"]) == nil)
     }
 
     @Test func `A parent must be shared, and a table of migrations must not`() throws {

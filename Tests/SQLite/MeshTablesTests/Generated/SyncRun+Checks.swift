@@ -96,10 +96,14 @@ extension SyncRun {
         let query = "SELECT conflict, table_name, row_key, column_name, lost_value FROM mesh_lost_values ORDER BY rowid"
         let rows = Dictionary(grouping: try replica.application().read(query).rows) { $0[0].integer }
         let wrong = conflicts.first { conflict in
-            guard let cells = rows[conflict.id], cells.count == max(1, conflict.lost.count) else { return true }
+            guard let cells = rows[conflict.id], cells.count == max(1, conflict.lost.count + conflict.otherValues.count)
+            else { return true }
             return cells[0][1].string != conflict.table || conflict.key.count == 1 && cells[0][2] != conflict.key[0]
                 || conflict.column != nil && cells[0][3].string != conflict.column
                 || zip(cells, conflict.lost).contains { $0[4] != $1 }
+                || conflict.otherValues.contains { name, value in
+                    !cells.contains { $0[3].string == name && $0[4] == value }
+                }
         }
         guard wrong != nil || rows.count != conflicts.count else { return }
         throw SyncFailure(
