@@ -33,14 +33,7 @@ extension Replica {
 
     mutating func advanceDownload(at now: Instant) throws(Store.Failure) {
         guard !record.isWriter, !store.isWritable else { return }
-        let source: Peer? = source(at: now)
-        // A transfer from a member that has fallen silent gives way to one from another.
-        if download?.request.checksum != checksum
-            || source.map({ $0.member != download?.source }) == true
-                && download.flatMap({ peers[$0.source] }).map({ isReachable($0, at: now) }) != true
-        {
-            download = nil
-        }
+        if let download, download.request.checksum != checksum || givesWay(download, at: now) { self.download = nil }
         if let download {
             if download.receivedCount == download.transfer?.byteCount {
                 try install(download, at: now)
@@ -49,7 +42,7 @@ extension Replica {
                 requestMore(chunkCount: 1, at: now)
             }
         }
-        guard download == nil, now >= nextDownload, let source else { return }
+        guard download == nil, now >= nextDownload, let source = source(at: now) else { return }
         let isInDoubt: Bool = record.hasOwnChanges || isDamaged || syncedAt == nil || !questions.open.isEmpty
         let (announced, isFromWriter): (UInt64, Bool) = (source.status.checksum, hasLatestContents(source, at: now))
         guard isInDoubt || !isFromWriter || announced != checksum && announced != fetchedFor else { return }
@@ -58,6 +51,12 @@ extension Replica {
             questions: questions.open,
             request: newRequest())
         requestMore(chunkCount: 2, at: now)
+    }
+
+    /// A transfer gives way to one from another member if it has not begun, or if its own has fallen silent.
+    private func givesWay(_ download: Download, at now: Instant) -> Bool {
+        guard let source = source(at: now), source.member != download.source else { return false }
+        return download.transfer == nil || peers[download.source].map { isReachable($0, at: now) } != true
     }
 
     private func newRequest(summary: PageTable.Summary? = nil) -> ReplicaMessage.Request {

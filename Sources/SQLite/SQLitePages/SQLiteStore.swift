@@ -201,6 +201,7 @@ package final class SQLiteStore: ReplicaStore {
             try copy.append(page)
         }
         try copy.finish(as: prefix + "\(count)")
+        SidecarFile.inheritPermissions(prefix + "\(count)", from: path)
         return prefix + "\(count)"
     }
 

@@ -3,6 +3,7 @@ import FoundationEssentials
 import Glibc
 import MeshCore
 import MeshTables
+import SQLitePages
 
 /// The part of `mesh attach` that needs SQLite.
 @main
@@ -165,6 +166,7 @@ enum Attach {
     /// Takes a lock that prevents a second process from writing the same keys, and holds it until the process exits.
     static func lock(_ path: String) -> Bool {
         let sidecar = URL(fileURLWithPath: path).resolvingSymlinksInPath().path + "-mesh"
+        SidecarFile.inheritPermissions(sidecar, from: path)
         let file = unsafe open(sidecar, O_RDONLY | O_CLOEXEC)
         return file < 0 || flock(file, LOCK_EX | LOCK_NB) == 0
     }

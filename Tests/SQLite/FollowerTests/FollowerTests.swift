@@ -88,6 +88,23 @@ struct FollowerTests {
         #expect(try notes(in: newest.path) == ["first", "second"] && cluster.machines.flatMap(\.keptCopies).isEmpty)
     }
 
+    @Test("A follower that has its first copy from another follower answers the writer")
+    func copyFromFollower() throws {
+        let cluster = try Cluster(seed: 3, size: 3)
+        let (writer, late) = (cluster.machines[0], cluster.machines[2])
+        try Application(writer.path).run("CREATE TABLE notes (text)")
+        for machine in cluster.machines where machine !== late { try cluster.start(machine) }
+        try cluster.run(steps: 60)
+        writer.isCutOff = true
+        try cluster.start(late)
+        try cluster.run(steps: 60)
+        #expect(late.notices.contains(.caughtUpWithFollower))
+        writer.isCutOff = false
+        let question = try #require(try writer.replica?.verify(at: cluster.now))
+        try cluster.run(steps: 200)
+        #expect(writer.replica?.isVerified(question) == true && writer.replica?.members.count == 2)
+    }
+
     @Test("A follower that returns at once without its files is not waited for twice")
     func lostFollower() throws {
         try cluster.settle()

@@ -62,6 +62,7 @@ private final class History {
         if !forces, !hasAccidents { try verify() }
         try cluster.settle()
         try checkEnd()
+        try checkLiveness()
     }
 
     private func act(on machine: Cluster.Machine) throws {
@@ -215,6 +216,15 @@ private final class History {
             #expect(try reader.contents() == contents, "a transaction of \(machine.node) has seen a later commit")
         }
         try reader.run("COMMIT")
+    }
+
+    /// Once all is calm, a verification succeeds; the first may only report earlier damage.
+    private func checkLiveness() throws {
+        let writer = try #require(cluster.machines.first { $0.saved.isWriter })
+        cluster.lossPercent = 0
+        let question = try writer.replica?.verify(at: cluster.now) ?? writer.replica?.verify(at: cluster.now)
+        try cluster.run(steps: 600)
+        #expect(writer.replica?.isVerified(try #require(question)) == true)
     }
 
     private func checkEnd() throws {

@@ -8,7 +8,7 @@ import MeshRuntime
 /// It holds the Unix time at which the database has last had the writer's contents. That changes every second, and is
 /// only advice for the operator, so it is not synced.
 struct LockFile {
-    private static let suffix: String = "-mesh-lock"
+    static let suffix: String = "-mesh-lock"
 
     private let database: String
     private let descriptor: Int32

@@ -129,6 +129,7 @@ struct OneWriterCommand {
         let backups = (1...).lazy.map { "\(path)-mesh-before-\($0)" }
         let backup: String = backups.first { !FileManager.default.fileExists(atPath: $0) } ?? ""
         let count: Int = try SharedDatabase(recovered: path).detach(backingUpTo: backup)
+        SidecarFile.inheritPermissions(backup, from: path)
         Console.print("\(options.path) no longer shares tables; \(backup) is the file as it was")
         if count > 0 {
             Console.print("its conflicts and parked rows are in the table \(SharedDatabase.keptValuesTable)")
@@ -171,6 +172,7 @@ struct OneWriterCommand {
         guard let (record, pageSize) = try saved.map({ ($0.record, nil) }) ?? enrolment.run() else { return 0 }
         if record.database != 0 { NameRegistry(folder: options.folder, name: name).enterInBackground(record.database) }
         let existed: Bool = !createFile()
+        SidecarFile.inheritPermissions(path + LockFile.suffix, from: path)
         var role: RoleFile = RoleFile(name: name, record: record)
         let store: SQLiteStore = try SQLiteStore(path, newPageSize: pageSize) { [path] record throws(PageFailure) in
             role.record = record

@@ -42,5 +42,6 @@ struct RoleFile {
             record.encode(into: &output)
         }
         do { try WholeFile.replace(database + Self.suffix, with: content) } catch { throw PageFailure("\(error)") }
+        SidecarFile.inheritPermissions(database + Self.suffix, from: database)
     }
 }
