@@ -61,7 +61,9 @@ package struct RoleRecord: Equatable, Sendable {
     /// - Parameter end: The position up to which the file continues the former lineage, if it does.
     mutating func setLineage(_ new: UInt64, continuingUpTo end: Position? = nil) {
         guard new != lineage else { return }
-        ancestors = end.map { Array((ancestors + [Mark(id: lineage, position: $0)]).suffix(Self.ancestorLimit)) } ?? []
+        let all: [Mark] = (ancestors + [Mark(id: lineage, position: .last)]).suffix(Self.ancestorLimit)
+        // The file may have been set back to a position of an earlier lineage.
+        ancestors = end.map { end in all.map { Mark(id: $0.id, position: min($0.position, end)) } } ?? []
         lineage = new
     }
 

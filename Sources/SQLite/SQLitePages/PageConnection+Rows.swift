@@ -13,10 +13,11 @@ extension PageConnection {
         return false
     }
 
-    /// Whether this database has every row of another one as often, in the columns that the other has.
+    /// Whether this database is sound, and has every row of another one  as often, in that one's columns.
     func hasAllRows(of path: String) throws(PageFailure) -> Bool {
         func literal(_ text: String) -> String { "'" + text.map { $0 == "'" ? "''" : String($0) }.joined() + "'" }
         acceptCollations()
+        guard try run("PRAGMA integrity_check(1)") == "ok" else { return false }
         try run("ATTACH \(literal(path)) AS other")
         for table in try tables(in: "other") where try run("SELECT 1 FROM other.\(table) NOT INDEXED") != nil {
             // An unknown name in quotation marks would be a string, unless it is qualified.

@@ -131,6 +131,23 @@ struct FollowerTests {
         #expect(try notes(in: follower.path) == ["unsent 3"] && follower.keptCopies.isEmpty)
     }
 
+    @Test("The followers keep their contents if the writer goes back to a state from before its last restart")
+    func setBackAcrossRestart() throws {
+        try cluster.settle()
+        try writer.stop(cleanly: true)
+        try Application(writer.path).run("PRAGMA wal_checkpoint(TRUNCATE)")
+        try FileManager.default.copyItem(atPath: writer.path, toPath: cluster.folder + "/backup")
+        try cluster.settle()
+        try Application(writer.path).run("INSERT INTO notes VALUES ('second')")
+        try cluster.settle()
+        try writer.stop(cleanly: true)
+        try cluster.settle()
+        try writer.stop(cleanly: true)
+        try writer.restore(cluster.folder + "/backup")
+        try cluster.settle()
+        #expect(try follower.keptCopies.map(notes) == [["first", "second"]])
+    }
+
     @Test("An idle file has all its commits without its log")
     func idleFile() throws {
         try cluster.settle()

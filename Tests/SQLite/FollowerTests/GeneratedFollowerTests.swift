@@ -9,7 +9,8 @@ import Testing
 struct GeneratedFollowerTests {
     private static let runs = ProcessInfo.processInfo.environment["MESH_FOLLOWER_RUNS"].flatMap { UInt64($0) } ?? 6
     /// In 30 a backup of another size overwrites the writer, and in 53 a follower misses a restart and a hand-over.
-    private static let seeds = Set(1...runs).union([30, 53]).sorted()
+    /// In 131 the writer is set back across a restart.
+    private static let seeds = Set(1...runs).union([30, 53, 131]).sorted()
 
     @Test("A follower always shows a commit, and no commit is lost unkept", arguments: seeds)
     func history(seed: UInt64) throws { try History(seed: seed).run() }
@@ -98,7 +99,8 @@ private final class History {
             if isRunning { try writer.rot() }
             try writer.stop(cleanly: true)
             if !isRunning { try writer.damageStructure() }
-            try cluster.settle()
+            // It refuses to start if the damage has hit the schema.
+            if (try? cluster.start(writer)) != nil { try cluster.settle() }
             for machine in cluster.machines { machine.reader = nil }
             try writer.stop(cleanly: true)
             try writer.restore(backup.path)
@@ -238,8 +240,12 @@ private final class History {
         #expect(!notices.contains(.damagedTransfer))
         var numbers: Set<String> = []
         for path in [cluster.machines[0].path] + (forces || hasAccidents ? copies : []) {
-            // A follower also keeps the damaged contents that it has had from the writer.
-            if damagedCopies.contains(path) { continue }
+            // A follower also keeps the damaged contents that it has had from the writer, and no other copy if
+            // those have all its rows.
+            if damagedCopies.contains(path) {
+                numbers.formUnion((try? Application(path).run("SELECT number FROM commits")) ?? [])
+                continue
+            }
             #expect(try Application(path).run("PRAGMA integrity_check") == ["ok"])
             numbers.formUnion(try Application(path).run("SELECT number FROM commits"))
         }
