@@ -55,7 +55,9 @@ package final class SQLiteStore: ReplicaStore {
             != nil
     }
 
-    /// Lets applications write to a follower's file, and leaves any other as it is. Returns `false` while it is locked.
+    /// Lets applications write to a follower's file, and leaves any other as it is.
+    ///
+    /// Returns `false` while it is locked.
     package static func makeWritable(_ path: String) throws(PageFailure) -> Bool {
         guard try PageConnection(path).run("PRAGMA journal_mode") == "wal" else { return true }
         return try SQLiteStore(path) { _ in }.setWritable(true)

@@ -9,6 +9,7 @@ import Testing
 struct GeneratedFollowerTests {
     private static let runs = ProcessInfo.processInfo.environment["MESH_FOLLOWER_RUNS"].flatMap { UInt64($0) } ?? 6
     /// In 30 a backup of another size overwrites the writer, and in 53 a follower misses a restart and a hand-over.
+    ///
     /// In 131 the writer is set back across a restart.
     private static let seeds = Set(1...runs).union([30, 53, 131]).sorted()
 

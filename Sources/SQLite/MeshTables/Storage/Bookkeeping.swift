@@ -4,7 +4,7 @@ import MeshCore
 enum Bookkeeping {
     /// The value of `format` in `mesh_state`; format 1 has none.
     static let format: Int64 = 5
-    /// The first format with these tables. A file that pauses before it was ever followed keeps it.
+    /// The first format with these tables, which a file keeps if it pauses before it was ever followed.
     static let layoutFormat: Int64 = 4
     /// The table in which applications read the conflicts; it is derived from the others, and missing before format 4.
     static let lostValues: String = "mesh_lost_values"
