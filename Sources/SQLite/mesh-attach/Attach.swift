@@ -12,6 +12,7 @@ enum Attach {
     private static let usage = "mesh-attach does the work of \"mesh attach\", see \"mesh attach --help\""
 
     static func main() {
+        Application.becomeCommandIfAsked()
         // The files that this program creates are private to their owner; an existing one keeps its mode.
         let mask: mode_t = umask(0o077)
         SharedDatabase.disableMemoryStatistics()

@@ -121,6 +121,7 @@ final class SyncLoop {
         let remembered = try database.group
         if let name = remembered?.name, name != group.name { throw OtherGroup(own: group.name, other: name) }
         if remembered != group { try database.join(group) }
+        try exchange.admitPeers()
         if let reason = try database.pauseReason {
             wasPaused = true
             // The pause matters more to the operator than a node that is down, and the next step tries again.
@@ -128,7 +129,6 @@ final class SyncLoop {
             throw TablesError.paused(reason)
         }
         if Swift.exchange(&wasPaused, with: false) { Console.print("syncing goes on") }
-        try exchange.admitPeers()
         try exchange.detectRestore()
         // Local changes are sent even if remote ones cannot be applied.
         let application = Result { try exchange.applyReceived() }

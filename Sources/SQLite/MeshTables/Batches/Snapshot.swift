@@ -2,8 +2,6 @@ import MeshCore
 
 /// The stored rows of another database, for one that lacks its compacted batches.
 struct Snapshot {
-    /// Whether the rows may be merged in several transactions.
-    let allowsSlices: Bool
     let progress: SyncProgress
     let compaction: CompactionState
     var changes: Changes
@@ -13,10 +11,10 @@ struct Snapshot {
         guard (LegacyBatch.format...Batch.version).contains(version) else { throw .unknownVersion(version) }
         progress = try SyncProgress(from: &reader)
         if version == LegacyBatch.format {
-            (allowsSlices, compaction) = (false, CompactionState())
+            compaction = CompactionState()
             changes = try Changes(legacySnapshot: &reader)
         } else {
-            (allowsSlices, compaction) = (true, try CompactionState(from: &reader))
+            compaction = try CompactionState(from: &reader)
             changes = try Changes(from: &reader, format: version)
         }
     }

@@ -146,10 +146,9 @@ final class ChangeCollector: DatabasePart, UsesClock, UsesCatalog, UsesStore, Us
     // MARK: - Rows
 
     func delete(_ row: Row) throws(TablesError) {
-        let key = row.shownKey ?? []
         guard !undoesChanges(of: row.table) else {
             row.shownKey = nil
-            try revert(row, key)
+            store.markChanged(row)
             return try store.save(row)
         }
         if row.table.mayBeOutdated, row.state.isAlive, let layout = row.table.layout,
@@ -168,13 +167,6 @@ final class ChangeCollector: DatabasePart, UsesClock, UsesCatalog, UsesStore, Us
             try editor.write(row.state.deletion(), to: row)
         }
         try store.save(row)
-    }
-
-    private func revert(_ row: Row, _ key: [SQLValue]) throws(TablesError) {
-        if row.table.isAppendOnly {
-            notify("\(row.table.name) \(key.listed): a change was undone, because rows can only be added")
-        }
-        store.markChanged(row)
     }
 
     private func insert(
@@ -253,7 +245,7 @@ final class ChangeCollector: DatabasePart, UsesClock, UsesCatalog, UsesStore, Us
             } else if old ?? .null == new {
                 continue
             } else if undoesChanges(of: row.table) {
-                if !isReverted { try revert(row, layout.key(of: values)) }
+                store.markChanged(row)
                 isReverted = true
             } else {
                 try addWrite(of: new, field, row, to: &entries)
@@ -265,7 +257,10 @@ final class ChangeCollector: DatabasePart, UsesClock, UsesCatalog, UsesStore, Us
         if !entries.isEmpty || predecessor != nil { try write(entries, to: row, predecessor: predecessor) }
         // A conversion can lose against a write that was concurrent with the value which it replaces.
         if migration?.converts == true, try !store.view(of: row.table, layout).isCurrent(row) { store.markChanged(row) }
-        if isReverted { try conflictLog.recordLostRow(row.shown, row, isReplaced: true) }
+        if isReverted {
+            try conflictLog.recordConflict(
+                row, explanation: "a change was undone", lost: ConflictLog.encodeLostRow(row.shown))
+        }
         if isChanged { try store.save(row) }
     }
 }

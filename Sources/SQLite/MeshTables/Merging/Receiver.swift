@@ -74,7 +74,7 @@ final class Receiver: DatabasePart, UsesLongValues, UsesCatalog, UsesStore, Uses
 
     /// Stores a snapshot for ``LongMerge/finishMerge()``, or returns false if it is short or not the first.
     private func beginMerge(of snapshot: Snapshot, _ bytes: Bytes) throws(TablesError) -> Bool {
-        guard file.pace.worksInSlices, snapshot.allowsSlices, try hasManyRows(snapshot.changes, \.isAlive) else {
+        guard file.pace.worksInSlices, try hasManyRows(snapshot.changes, \.isAlive) else {
             return false
         }
         let long = try longValues.storeParts(of: bytes)
@@ -126,7 +126,7 @@ extension Receiver {
 
     /// Returns `nil` if the whole snapshot should be merged.
     private func missedChanges(in snapshot: Snapshot) throws(TablesError) -> MissedChanges? {
-        guard file.pace.worksInSlices, snapshot.allowsSlices, try hasManyRows(snapshot.changes, { _ in true }) else {
+        guard file.pace.worksInSlices, try hasManyRows(snapshot.changes, { _ in true }) else {
             return nil
         }
         let mappings = try transactions.withTransaction(peer: snapshot.progress) {

@@ -24,12 +24,11 @@ final class TableWriter: DatabasePart, UsesClock, UsesCatalog, UsesStore, UsesCo
     var parentChanges: [ParentChange] = []
 
     private var view: TableView { store.view(of: table, layout) }
-    private var isParent: Bool { catalog.foreignKeys.contains { $0.parent == table.name.folded } }
 
     init(of table: Table, _ layout: TableLayout, for owner: DatabasePart) {
         self.table = table
         self.layout = layout
-        self.insertion = layout.insertRow
+        self.insertion = RowStatement("INSERT", layout.insertion)
         super.init(for: owner)
     }
 
@@ -235,7 +234,7 @@ final class TableWriter: DatabasePart, UsesClock, UsesCatalog, UsesStore, UsesCo
     // MARK: - Foreign keys
 
     private func recordParentChange(of row: Row, to values: [SQLValue]?) throws(TablesError) {
-        guard isParent else { return }
+        guard catalog.foreignKeys.contains(where: { $0.parent == table.name.folded }) else { return }
         let old = row.shownValues(layout)
         parentChanges.append(
             ParentChange(table: layout.definition, old: old, new: values, context: row.remoteContext, row: row))

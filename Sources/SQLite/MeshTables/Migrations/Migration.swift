@@ -1,5 +1,3 @@
-import MeshCore
-
 /// What a migration did to a table.
 struct Migration {
     /// Whether it has at most added columns, so that only the noted rows are compared instead of all.

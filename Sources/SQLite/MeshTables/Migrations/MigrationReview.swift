@@ -25,6 +25,8 @@ struct MigrationPlan {
 final class MigrationReview: DatabasePart, UsesCatalog, UsesStore, UsesInstaller {
     /// The ``KeptRows`` with which the operator has answered.
     static let answerSetting: String = "answer"
+    private static let choice: String =
+        "--resume local sends that to all machines, and --resume shared takes the shared rows back"
     private static let startOver: String = "run --detach on every machine, and attach them under another --name"
 
     /// Returns a plan for each shared table; they must not be followed if this has paused the catalog.
@@ -42,8 +44,9 @@ final class MigrationReview: DatabasePart, UsesCatalog, UsesStore, UsesInstaller
         if reasons.isEmpty {
             try markExtensions(in: &plans)
             for index in plans.indices {
-                guard let question = try compareRows(for: &plans[index]), answer == nil else { continue }
-                reasons.append(question)
+                guard let question = try compareRows(for: plans[index]) else { continue }
+                plans[index].hasUnexplainedRows = true
+                if answer == nil { reasons.append("\(question); \(Self.choice)") }
             }
         }
         catalog.pause = reasons.isEmpty ? nil : reasons.joined(separator: "\n")
@@ -157,8 +160,8 @@ final class MigrationReview: DatabasePart, UsesCatalog, UsesStore, UsesInstaller
         for index in extended { plans[index].migration.isExtension = true }
     }
 
-    /// Returns the question for the operator if a table has lost or changed rows that no trigger has noted.
-    private func compareRows(for plan: inout MigrationPlan) throws(TablesError) -> String? {
+    /// Returns what has happened if a table has lost or changed rows that no trigger has noted.
+    private func compareRows(for plan: MigrationPlan) throws(TablesError) -> String? {
         let (table, ids, layout) = (plan.table, plan.ids, TableLayout(plan.definition))
         guard table.wasCaptured, !plan.migration.isExtension,
             try table.signature != installer.signature(of: table),
@@ -177,10 +180,19 @@ final class MigrationReview: DatabasePart, UsesCatalog, UsesStore, UsesInstaller
             let differs: Bool = cells.contains { row[shown: $0.id] ?? .null != values[$0.index] }
             if differs, !noted.contains(EncodedKey(key)) { changed += 1 }
         }
-        guard missing + changed > 0 else { return nil }
-        plan.hasUnexplainedRows = true
-        return "\(table.name) was rebuilt, migrated or unshared, and \(missing) of its rows are missing and \(changed) "
-            + "changed; --resume local sends that to all machines, and --resume shared takes the shared rows back"
+        guard missing + changed > 0 else { return plan.migration.hasLostTriggers ? try cascade(from: plan) : nil }
+        let counts: String = "\(missing) of its rows are missing and \(changed) changed"
+        return "\(table.name) was rebuilt, migrated or unshared, and \(counts)"
+    }
+
+    /// Returns what may have happened if a rebuild has dropped a parent while SQLite ran the actions of foreign keys.
+    private func cascade(from plan: MigrationPlan) throws(TablesError) -> String? {
+        for key in try ForeignKey.all(connection) where key.parent == plan.table.name.folded && key.onDelete != .none {
+            guard let noted = try catalog.sharedTable(named: key.child).map(notedKeys) else { continue }
+            if (key.onDelete == .cascade ? noted.removed : noted.all).isEmpty { continue }
+            return "\(plan.table.name) was rebuilt, which may be why rows of \(key.child) are deleted or changed"
+        }
+        return nil
     }
 
     /// Returns the keys of the rows that triggers have noted, and of those that were deleted or got another key.

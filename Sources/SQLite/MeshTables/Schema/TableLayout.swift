@@ -33,7 +33,6 @@ final class TableLayout {
     /// An `INSERT` of all fields, without its first word.
     let insertion: String
 
-    var insertRow: RowStatement { RowStatement("INSERT", insertion) }
     var deleteRow: RowStatement { RowStatement("DELETE", "FROM \(quotedName) WHERE \(keyCondition)") }
 
     /// An `UPDATE` of some fields of one row, without its first word; their values precede the key.

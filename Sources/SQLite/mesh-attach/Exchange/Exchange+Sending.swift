@@ -78,9 +78,10 @@ extension Exchange {
 
     /// Tells the peers that this database neither sends nor applies changes; the next ``send()`` ends that.
     func announcePause() throws {
-        guard sent.hasStatus, !status.isPaused else { return }
-        var new: PeerProgress = status
-        new.isPaused = true
+        guard !status.isPaused else { return }
+        var new: PeerProgress = try identified(status)
+        (new.isPaused, new.progress, new.time) = (true, try database.progress, Clocks.unixTime)
+        new.compacted = try database.compacted
         try channel.write([("\(id.rawValue)", Base64Codec.encode(new))])
         status = new
     }

@@ -9,6 +9,9 @@ final class Application {
     /// The values of `POSIX_SPAWN_SETSID` and `F_SETSIG`, which Swift does not import.
     private static let (newSession, setSignal): (Int32, Int32) = (0x80, 10)
 
+    /// The first argument with which this program only waits for a byte on a descriptor, and then becomes the command.
+    private static let gateOption: String = "--start-when-told"
+
     private let words: [String]
     private let mask: mode_t
     private var supervision: Supervision = Supervision()
@@ -24,6 +27,20 @@ final class Application {
         guard paths.contains(where: { unsafe access($0, X_OK) == 0 }) else {
             throw UsageError("\(words[0]): there is no such program")
         }
+    }
+
+    /// Does not return if this process was started to become the command.
+    ///
+    /// The command must not run before its group is tied to the attachment, which may be killed in between.
+    static func becomeCommandIfAsked() {
+        let arguments: [String] = CommandLine.arguments
+        guard arguments.count > 3, arguments[1] == gateOption, let gate = Int32(arguments[2]) else { return }
+        var byte: UInt8 = 0
+        guard unsafe read(gate, &byte, 1) == 1 else { _exit(1) }
+        close(gate)
+        unsafe execvp(arguments[3], CommandLine.unsafeArgv + 3)
+        Console.print("mesh: \(arguments[3]): \(unsafe String(cString: strerror(errno)))", to: STDERR_FILENO)
+        _exit(2)
     }
 
     /// Returns the status with which the attachment is to end, if it is.
@@ -73,7 +90,12 @@ final class Application {
         let variables: [String] = ProcessInfo.processInfo.environment.merging(["MESH_ROLE": role.rawValue]) { $1 }.map {
             "\($0)=\($1)"
         }
-        let lists = unsafe [words, variables].map { list in unsafe list.map { unsafe strdup($0) } + [nil] }
+        var gate: [Int32] = [-1, -1]
+        guard unsafe pipe(&gate) == 0 else { return unsafe String(cString: strerror(errno)) }
+        defer { for end in gate { close(end) } }
+        _ = fcntl(gate[1], F_SETFD, FD_CLOEXEC)
+        let arguments: [String] = ["mesh-attach", Self.gateOption, "\(gate[0])"] + words
+        let lists = unsafe [arguments, variables].map { list in unsafe list.map { unsafe strdup($0) } + [nil] }
         defer { unsafe lists.joined().forEach { unsafe free($0) } }
         var (attributes, signals, child): (posix_spawnattr_t, sigset_t, pid_t) = (posix_spawnattr_t(), sigset_t(), 0)
         unsafe posix_spawnattr_init(&attributes)
@@ -82,7 +104,7 @@ final class Application {
         unsafe posix_spawnattr_setsigdefault(&attributes, &signals)
         unsafe posix_spawnattr_setflags(&attributes, Int16(Self.newSession | POSIX_SPAWN_SETSIGDEF))
         let own: mode_t = umask(mask)
-        let code: Int32 = unsafe posix_spawnp(&child, words[0], nil, &attributes, lists[0], lists[1])
+        let code: Int32 = unsafe posix_spawn(&child, "/proc/self/exe", nil, &attributes, lists[0], lists[1])
         _ = umask(own)
         guard code == 0 else { return unsafe String(cString: strerror(code)) }
         // When one end closes, even at a crash, the kernel signals the owner of the other.
@@ -96,6 +118,7 @@ final class Application {
             }
         }
         running = (child, nil, ends, false)
+        _ = unsafe write(gate[1], "1", 1)
         return nil
     }
 }

@@ -57,6 +57,17 @@ import Testing
         try computers.expectNoWaiting()
     }
 
+    @Test(arguments: [KeptRows.local, .shared])
+    func `A rebuild that keeps its own rows asks about the children that it has deleted`(answer: KeptRows) throws {
+        let computers = try computers()
+        let copy = "CREATE TABLE u (\(Self.columns)); INSERT INTO u SELECT * FROM t"
+        try computers.commit("a", "PRAGMA foreign_keys = ON; \(copy); DROP TABLE t; ALTER TABLE u RENAME TO t")
+        try computers.exchange()
+        #expect(computers.text("a", Self.descendants) == "" && computers.text("b", Self.descendants) == "c g")
+        try computers.resume("a", keeping: answer)
+        try computers.expect(Self.descendants, answer == .local ? "" : "c g")
+    }
+
     @Test(arguments: [KeptRows.local, .shared], courses)
     func `The answer also covers the children to which dropping a table has cascaded`(
         answer: KeptRows, course: (String, String, Bool)
