@@ -236,7 +236,7 @@ final class SyncLoop {
             let age = backlog.oldest.map { Int(Clocks.unixTime) - Int($0.milliseconds / 1_000) } ?? 0
             var record = verifier.records[id] ?? VerificationRecord()
             // A table may have been shared, renamed or paused since.
-            record.isEqual = record.isEqual && isReadable && record.equalTables.isSuperset(of: tables)
+            record.isEqual = record.isEqual && isReadable && !peer.isPaused && record.equalTables.isSuperset(of: tables)
             return AttachmentStatus.Peer(
                 id: id, location: "\(peer.location)", batches: backlog.batches, lag: max(0, age),
                 incompatibility: peer.incompatibility, clockLead: exchange.peers.clockLead(of: id), verification: record

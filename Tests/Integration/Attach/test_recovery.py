@@ -45,6 +45,7 @@ class LostFileTests(OneWriterTest):
         self.start("node-a", [MESH, "node", "run", "moved/a"])
         self.start("a", [*ATTACH, "moved/a", "moved/a.db"])
         self.await_notes("first", "unsent", names="b")
+        self.await_log("a", "this is the writer now")
         self.assertIn("the writer of app", self.mesh("attach", "moved/a", "moved/a.db", "--status"))
         self.execute("moved/a", "INSERT INTO notes VALUES ('later')")
         self.await_notes("first", "unsent", "later", names="b")
