@@ -3,7 +3,7 @@ package import MeshCore
 /// Gives an attachment without a role its first one, so that no name ever gets a second writer.
 ///
 /// It follows any member that answers. Otherwise the cluster's replicated store decides, in which each name has the
-/// number of its database for good: the attachment that enters its own becomes the writer.
+/// number of its database permanently: the attachment that enters its own becomes the writer.
 package struct Enrolment: Sendable {
     /// What the driver must do next.
     package enum Step: Equatable, Sendable {
