@@ -13,7 +13,7 @@ extension PageConnection {
         return false
     }
 
-    /// Whether this database is sound, and has every row of another one  as often, in that one's columns.
+    /// Whether this database is sound, and has every row of another one as often, in that one's columns.
     func hasAllRows(of path: String) throws(PageFailure) -> Bool {
         func literal(_ text: String) -> String { "'" + text.map { $0 == "'" ? "''" : String($0) }.joined() + "'" }
         acceptCollations()
