@@ -20,7 +20,7 @@ extension Gossip.Entry {
     }
 
     /// This tombstone or expiring value with the mark; a deletion gets an expiry at time zero to carry it.
-    fileprivate var markedPermanent: Gossip.Entry {
+    var markedPermanent: Gossip.Entry {
         let mark = Gossip.Stamp(milliseconds: expires?.milliseconds ?? 0, counter: Self.permanenceMark)
         return Gossip.Entry(key: key, value: value, version: version, expires: mark)
     }

@@ -48,6 +48,9 @@ extension Gossip.Node {
     mutating func handleWrite(
         _ key: Bytes, _ value: Bytes?, for lifetime: Interval?, at now: Instant, into outbox: inout Effects
     ) {
+        if lifetime == nil, let basis = basis(of: value, for: key) {
+            return write(key, value, on: basis, at: now, into: &outbox)
+        }
         if let reason = rejection(of: key, value) { return outbox.output(.rejected(key: key, reason)) }
         let version = nextVersion(at: now)
         let expires = lifetime.map { version.stamp.advanced(by: $0) }
@@ -90,7 +93,7 @@ extension Gossip.Node {
     }
 
     /// Returns why a write is invalid, or `nil` if it is valid.
-    private func rejection(of key: Bytes, _ value: Bytes?) -> Gossip.Rejection? {
+    func rejection(of key: Bytes, _ value: Bytes?) -> Gossip.Rejection? {
         if key.count > settings.keyLimit { return .keyTooLong(key.count, limit: settings.keyLimit) }
         guard let value, value.count > settings.valueLimit else { return quotaRejection(of: key, value) }
         return .valueTooLong(value.count, limit: settings.valueLimit)
@@ -120,7 +123,9 @@ extension Gossip.Node {
         if let current {
             guard entry.supersedes(current) || undoesEarlyExpiry(entry, current, at: now) else { return .known }
         } else if entry.tombstoneStamp < expiry.horizon(settings, at: now),
-            entry.isTombstone ? !entry.isPermanent : isPush
+            // The stamp of a creation is a rank below all dates; see `write(_:_:on:at:into:)`.
+            entry.isTombstone
+                ? !entry.isPermanent : isPush && (entry.version.stamp.rawValue > 1 << 43 || now.nanoseconds < 1 << 51)
         {
             return .ignored(.expired(key: entry.key, version: entry.version, from: peer))
         }
@@ -168,6 +173,7 @@ extension Gossip.Node {
     mutating func put(_ entry: Gossip.Entry, at now: Instant, into outbox: inout Effects) {
         let old = reconciler.replica.put(entry)
         counts.replace(old, by: entry)
+        if old == nil, Gossip.isWriteRecord(entry.key) { hasWriteRecords = true }
         signing?.replace(old, by: entry)
         predecessors.replace(old, by: entry, driftLimit: settings.driftLimit)
         if entry.isExpiring {

@@ -45,6 +45,8 @@ extension Gossip {
         /// The writes that were rejected for future stamps.
         var rejectedWrites = RejectedWrites()
         var signing: Signing?
+        /// Whether any key has had the record of a write, so that an ordinary write must look for those.
+        var hasWriteRecords: Bool = false
         private var lastTicket: UInt64 = 0
 
         /// Creates a node without entries.
@@ -86,6 +88,7 @@ extension Gossip {
                 clock.advance(to: slot.item.version.stamp)
                 expiry.insert(slot.item)
                 counts.replace(nil, by: slot.item)
+                if Gossip.isWriteRecord(slot.item.key) { hasWriteRecords = true }
             }
         }
 

@@ -24,6 +24,7 @@ extension Tab.Node {
                 throw Tab.Failure("unsupported", "this build has no history; import the whole one")
             }
             return items.append(.done(call.id, try node.past(for: call)))
+        case "channel.conflicts": return items.append(.done(call.id, .list(conflicts(in: name))))
         case "channel.edit": return try edit(name, call)
         case "channel.assign": return try assignRole(in: name, call)
         case "channel.watch":
@@ -31,14 +32,28 @@ extension Tab.Node {
             reportWatches()
         case "channel.appear":
             let status = try arguments["status"].optionalString() ?? Bytes()
-            guard status.count <= 1_024 else { throw Tab.Failure("too-large", "a presence has at most 1,024 bytes") }
-            stepChannels(.command(.channel(name, .appear(status: status, capabilities: []))))
+            guard status.count <= 16 * 1_024 else { throw Tab.Failure("too-large", "a presence has at most 16 KiB") }
+            // A status holds 1 KiB, and continues in the capabilities.
+            var parts: [Bytes] = []
+            for start in stride(from: 0, through: status.count, by: 1_024) {
+                parts.append(status.part(start..<min(start + 1_024, status.count)))
+            }
+            stepChannels(.command(.channel(name, .appear(status: parts.removeFirst(), capabilities: parts))))
         case "channel.trace":
             traced.removeAll { $0 == name }
             if arguments["on"].isTrue { traced.append(name) }
         case _: throw Tab.Failure("unsupported", "channels have no such method")
         }
         items.append(.done(call.id))
+    }
+
+    private func conflicts(in name: Bytes) -> [CBOR] {
+        var found: [CBOR] = []
+        guard let node = channels[name] else { return found }
+        for stream in node.storedStreams.keys where !Channel.Node.holdsPieces(stream) {
+            node.content(of: stream)?.forEachConflict { found.append(CBOR($1, at: [stream] + $0)) }
+        }
+        return found
     }
 
     private mutating func edit(_ name: Bytes, _ call: Tab.Call) throws(Tab.Failure) {
@@ -87,8 +102,13 @@ extension Tab.Node {
         switch output {
         case .applied(let batch):
             invalidateWatches(of: name, streams: batch.operations.map { $0.stream })
+            if batch.operations.contains(where: { if case .write = $0.innermost.change { true } else { false } }) {
+                noteWrite(in: name)
+            }
             if traced.contains(name) { reportOperation(batch, in: name) }
-        case .recalled: invalidateWatches(of: name, streams: nil)
+        case .recalled:
+            invalidateWatches(of: name, streams: nil)
+            noteWrite(in: name)
         case .held(0, _, _), .refused(0, _): break
         case .held(let id, _, _):
             unsignedCalls.removeAll { $0 == Int64(bitPattern: id) }
@@ -98,7 +118,7 @@ extension Tab.Node {
             items.append(.error(Int64(bitPattern: id), Tab.Failure(reason)))
         case .appeared(let presence):
             if peers.contains(presence.node), !hides(presence.node) {
-                reportPresence(presence.status, of: presence.node, in: name)
+                reportPresence(presence.wholeStatus, of: presence.node, in: name)
             }
         case .disappeared(let peer): reportPresence(nil, of: peer, in: name)
         case .forked(let author, _):
@@ -112,11 +132,15 @@ extension Tab.Node {
         }
     }
 
+    private mutating func noteWrite(in name: Bytes) {
+        if !written.contains(name) { written.append(name) }
+    }
+
     /// Ends or renews a peer's presence with its membership, which changes sooner than a channel's heartbeats tell.
     mutating func reportPresence(of peer: NodeID, isHere: Bool) {
         for name in channels.names {
             guard let presence = channels[name]?.onlineMembers.first(where: { $0.node == peer }) else { continue }
-            reportPresence(isHere ? presence.status : nil, of: peer, in: name)
+            reportPresence(isHere ? presence.wholeStatus : nil, of: peer, in: name)
         }
     }
 
@@ -131,7 +155,7 @@ extension Tab.Node {
         let last = Channel.EntryID("\(batch.author.description):\(batch.last):\(hash)")
         let clock = last.flatMap { channels[name]?.vectorClock(of: $0) } ?? []
         let edits = batch.operations.filter { !$0.isMarker }.map {
-            CBOR.list([.bytes($0.stream), .word($0.change.kind)])
+            CBOR.list([.bytes($0.stream), .word($0.change.kind), .strings($0.innermost.keys)])
         }
         let members: [CBOR.Field] = [
             .field("author", CBOR(batch.author)), .field("sequence", .number(batch.last)),
@@ -139,6 +163,12 @@ extension Tab.Node {
             .field("clock", .list(clock.map { .list([CBOR($0.author), .number($0.number)]) })),
         ]
         items.append(.event("operation", .object(Self.fields(naming: name) + members)))
+    }
+}
+
+extension Channel.Presence {
+    fileprivate var wholeStatus: Bytes {
+        status.count < 1_024 ? status : capabilities.reduce(status) { Bytes($0.storage + $1.slice) }
     }
 }
 
@@ -180,6 +210,8 @@ extension Channel.Change {
 
 extension Channel.EditRequest {
     /// Reads a list of the stream, the path of map keys, the kind of the edit, and its arguments.
+    ///
+    /// The second argument of `write` and of `clear` is the basis.
     fileprivate init(_ item: CBOR) throws(Tab.Failure) {
         let (path, first, second) = (try item[at: 1].strings(), item[at: 3], item[at: 4])
         guard path.count <= 8 else { throw Tab.Failure("bad-argument", "maps nest at most 8 levels deep") }
@@ -199,5 +231,7 @@ extension Channel.EditRequest {
         case _: throw Tab.Failure("bad-argument", "there is no such kind of edit")
         }
         self.init(try item[at: 0].string(), edit, at: path)
+        if case .write(let value) = edit { basis = try second.basis(of: value) }
+        if case .clear = edit { basis = try second.basis(of: nil) }
     }
 }

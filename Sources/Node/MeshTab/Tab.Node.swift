@@ -86,6 +86,8 @@ extension Tab {
         var watches: SortedMap<Int64, Watch> = SortedMap()
         /// The channels whose operations are reported.
         var traced: [Bytes] = []
+        /// The channels whose registers have changed since the host was told, and which may have other conflicts.
+        var written: [Bytes] = []
         var syncs: [Sync] = []
         /// The calls of several batches that are not all signed yet, and which no commit may divide.
         var unsignedCalls: [Int64] = []
@@ -156,6 +158,8 @@ extension Tab {
         package mutating func takeItems() -> [CBOR] {
             reportPeers()
             reportWatches()
+            for name in written { items.append(.event("written", .object(Self.fields(naming: name)))) }
+            written = []
             defer { items = [] }
             return items
         }

@@ -26,11 +26,9 @@ package enum Tab {
         package var link: RoomLink
         package var about: Bytes = Bytes()
         package var hasMedia: Bool = false
-        /// See `Gossip.Settings`; the library always asks for it, but recordings of cc8c436f replay without it.
-        package var keepsDeletions: Bool = false
         /// Whether the tab has an inbox and sealed messages, announces its writes, and lists the vault for clients.
         ///
-        /// The library always asks for it, but recordings of cc8c436f replay without it.
+        /// The library always asks for it.
         package var extendsServices: Bool = false
         package var signalling: Signalling = .hub
         package var settings: Room.Network.Settings = Room.Network.Settings()

@@ -68,6 +68,12 @@ struct RoomScenarioTests {
         expectHeld(result)
     }
 
+    @Test("Tabs that write the same keys apart and together lose no write, and a creation replaces none")
+    func contestedKeys() throws {
+        let timeline = "timeline\n  at 0s  crash n4 for 3s\n  at 2s  partition halves\n  at 5s  heal everything"
+        expectHeld(try report(tabs: 3, seconds: 22, mix: "write 100%", timeline, expect: ["always room-writes"]))
+    }
+
     @Test("Readers and outsiders change nothing, and a visitor leaves when its pass expires")
     func rights() throws {
         let result = try report(
@@ -117,6 +123,7 @@ struct RoomScenarioTests {
             ("defect 7", "media 100%", "", "offers"),
             ("defect 8", "media 100%", "", "media"),
             ("defect 9", "propose 100%", "", "log"),
+            ("defect 11", "write 100%", "", "writes"),
             ("blocked-pairs 100", "edit 100%", "", "connected"),
         ])
     func defects(settings: String, mix: String, rest: String, property: String) throws {
@@ -142,7 +149,7 @@ struct RoomScenarioTests {
 
     @Test(
         "No property passes in a run that could not have broken it",
-        arguments: ["admission", "rights", "messages", "convergence", "delivery", "log"])
+        arguments: ["admission", "rights", "messages", "convergence", "delivery", "log", "writes"])
     func evidence(property: String) throws {
         let result = try report(tabs: 1, mix: "media 100%", expect: ["always room-\(property)"])
         #expect(result.outcomes[0].untested != nil)

@@ -81,7 +81,7 @@ struct GossipRequestTracker: Sendable {
         case .stored: effects.complete(writes.popFirst(), .success(.done))
         case .rejected(_, let reason): effects.complete(writes.popFirst(), .failure(.invalidEntry(reason)))
         case .changed(let key, let value, let version):
-            guard !ChunkedGossipValue.isChunkKey(key) else { return }
+            guard !ChunkedGossipValue.isChunkKey(key), !Gossip.isWriteRecord(key) else { return }
             let isChunked = value.flatMap { ChunkedGossipValue($0) } != nil
             changes[key] = isChunked ? version : nil
             if !isChunked { publish(key, value, version, &effects) }

@@ -8,7 +8,7 @@ extension Tab {
         /// The size at which a recording stops growing; it still replays up to there.
         package static var byteLimit: Int { 30 << 20 }
         /// The first bytes; a flag for the whole build follows, and then each input with the CRC-32C of its output.
-        package static var signature: Bytes { "mesh tab 3" }
+        package static var signature: Bytes { "mesh tab 4" }
 
         private var writer: WireWriter
         private var isFull: Bool = false

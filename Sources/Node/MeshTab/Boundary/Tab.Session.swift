@@ -182,7 +182,6 @@ extension Tab {
             plan.about = try options["about"].optionalString() ?? Bytes()
             guard plan.about.count <= 1_024 else { throw Failure("too-large", "the name is too long") }
             plan.hasMedia = options["media"].isTrue
-            plan.keepsDeletions = options["keepsDeletions"].isTrue
             plan.extendsServices = Services.isWhole && options["extended"].isTrue
             let signalling = options["signalling"]
             plan.signalling = signalling.isWord("manual") ? .manual : signalling.isWord("local") ? .local : .hub

@@ -96,7 +96,7 @@ extension Tab {
         package static func records(merging other: Stable, into own: Stable) -> [Bytes] {
             other.gossip.records.compactMap { record in
                 guard case .put(let entry) = record,
-                    own.gossip.entry(entry.key).map({ $0.version < entry.version }) ?? true
+                    own.gossip.entry(entry.key).map(entry.supersedes) ?? true
                 else { return nil }
                 return Bytes([ServicePart.gossip.rawValue] + Room.encode(record).slice)
             }

@@ -25,7 +25,7 @@ extension Tab {
             inbox = plan.extendsServices ? Inbox() : nil
             let id = plan.node.node
             var gossipSettings = Gossip.Settings(interval: .seconds(2))
-            gossipSettings.keepsDeletions = plan.keepsDeletions
+            gossipSettings.keepsDeletions = true
             gossip = Gossip.Node(id: id, peers: [], settings: gossipSettings, random: plan.random)
             let settings = Broadcast.Settings(receiptTimeout: .seconds(2), maxPayloadBytes: 1 << 20)
             broadcast = Broadcast.Node(id: id, peers: [], settings: settings, random: plan.random)
@@ -54,6 +54,9 @@ extension Tab {
 
         mutating func perform(_ call: Call, _ context: inout ServiceContext) throws(Failure) {
             guard call.method != "message.take" else { return try confirm(call, &context) }
+            guard call.method != "state.conflicts" else {
+                return context.emit(.done(call.id, .list(gossip.conflicts.map { CBOR($1, at: [$0]) })))
+            }
             guard call.method == "send" || call.method == "state.set" else { throw .unknownMethod }
             guard context.mayWrite else { throw .readOnly }
             guard call.method == "state.set" else { return try send(call, &context) }
@@ -62,6 +65,13 @@ extension Tab {
                 throw Failure("clock", "no peer would accept the write: this device's clock is over a minute ahead")
             }
             let (key, value) = (try call.arguments["key"].string(), try call.arguments["value"].optionalString())
+            if let basis = try call.arguments["basis"].basis(of: value) {
+                var outbox = Gossip.Node.Effects(capacity: 8)
+                gossip.write(key, value, on: basis, at: context.now, into: &outbox)
+                var effects: [Effect<Gossip.Node>] = []
+                while !outbox.isEmpty { effects.append(outbox.take()) }
+                return perform(effects, for: call.id, &context)
+            }
             let command = value.map { Gossip.Command.set(key: key, value: $0) } ?? .delete(key: key)
             stepGossip(.command(command), for: call.id, &context)
         }
@@ -149,13 +159,22 @@ extension Tab {
         private mutating func stepGossip(
             _ input: Input<Gossip.Node>, for call: Int64? = nil, _ context: inout ServiceContext
         ) {
+            let isRound: Bool = if case .timer(.round) = input { true } else { false }
+            perform(Tab.effects(of: &gossip, input, at: context.now), for: call, isRound: isRound, &context)
+        }
+
+        private func perform(
+            _ effects: [Effect<Gossip.Node>], for call: Int64?, isRound: Bool = false, _ context: inout ServiceContext
+        ) {
             var pushed: Room.Frame?
-            for effect in Tab.effects(of: &gossip, input, at: context.now) {
+            for effect in effects {
                 switch effect {
                 case .send(let message, to: let peer):
                     // The reply to the last round is still arriving, and another would repeat it.
-                    if case .timer(.round) = input, context.network.isBusy(peer) { continue }
-                    if case .push(let entries) = message, !isWorthPushing(entries, in: context.network) { continue }
+                    if isRound, context.network.isBusy(peer) { continue }
+                    if case .push(let entries) = message, call == nil, !isWorthPushing(entries, in: context.network) {
+                        continue
+                    }
                     let frame = Self.frame(.gossip, Room.encode(message))
                     if case .digest = message {
                         // It only opens a comparison, and must not force a commit in each round.
@@ -198,6 +217,7 @@ extension Tab {
             case .stored: if let call { context.effects.append(.emitWhenDurable(.done(call))) }
             case .changed(let key, let value, _):
                 guard !Channel.Node.holdsPieces(key) else { return }
+                guard !Gossip.isWriteRecord(key) else { return context.emit(.event("state.written", .null)) }
                 context.emit(
                     .event("state", .object([.field("key", .bytes(key)), .field("value", CBOR(optional: value))])))
             case .rejected(_, let reason):

@@ -69,7 +69,7 @@ extension Room {
         ) {
             id = Room.id(of: pass.holder)
             profile = Profile(
-                pass: pass, incarnation: random.bits(.roomIncarnation), features: features,
+                pass: pass, incarnation: random.bits(.roomIncarnation), features: features.union(.writeBases),
                 about: about.part(0..<min(about.count, Profile.aboutLimit)))
             self.settings = settings
             self.random = random

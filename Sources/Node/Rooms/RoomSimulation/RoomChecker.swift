@@ -36,9 +36,15 @@ package struct RoomChecker: StepChecker, HostChecker, LossChecker {
         Property("room-log", "all tabs apply one sequence of commands, which has each confirmed command exactly once")
     }
 
-    package static var conditionalProperties: [Property] { properties }
+    package static var writes: Property {
+        Property(
+            "room-writes",
+            "after a fault-free period each write shows, was replaced by a page that had seen it, or is a conflict")
+    }
+
+    package static var conditionalProperties: [Property] { properties + [writes] }
     package static var properties: [Property] { [admission, rights, messages, offers, log] }
-    package static var eventualProperties: [Property] { [connected, convergence, delivery, media] }
+    package static var eventualProperties: [Property] { [connected, convergence, delivery, media, writes] }
     package static var settlingTime: Interval { .seconds(10) }
 
     private static var calmTime: Interval { .seconds(10) }
@@ -55,6 +61,7 @@ package struct RoomChecker: StepChecker, HostChecker, LossChecker {
     private var sent: SortedMap<UInt64, Message> = SortedMap()
     private var stored: SortedMap<UInt64, Evidence> = SortedMap()
     private var commands: CommandHistory = CommandHistory()
+    private var history: WriteHistory = WriteHistory()
     private var settings: Machine.Settings = Machine.Settings()
     private var nodes: [NodeID] = []
     private var hasCalmMessage: Bool = false
@@ -95,6 +102,7 @@ package struct RoomChecker: StepChecker, HostChecker, LossChecker {
             case .applied, .proposed:
                 guard let text = commands.objection(to: output, at: node) else { continue }
                 report(Violation(Self.log, text, evidence: [context.evidence("reports it")]))
+            case .writing, .written: history.note(output, at: node)
             case .reply: break
             }
         }
@@ -163,6 +171,11 @@ package struct RoomChecker: StepChecker, HostChecker, LossChecker {
         if property == Self.connected { return checkPeers(of: tabs) }
         if property == Self.convergence { return checkData(of: tabs) }
         if property == Self.media { return checkTracks(of: tabs) }
+        if property == Self.writes {
+            return history.objection(to: tabs.filter { standing(of: $0.id).mayWrite }).map {
+                Violation(property, $0, evidence: [])
+            }
+        }
         for (number, message) in sent
         where !message.missing.isEmpty && simulation.now - message.evidence.time >= Self.calmTime {
             return Violation(property, "#\(number) has not reached \(message.missing[0])", evidence: [message.evidence])
@@ -221,6 +234,7 @@ package struct RoomChecker: StepChecker, HostChecker, LossChecker {
         case Self.messages: operations.contains("send")
         case Self.offers: operations.contains("media")
         case Self.log: operations.contains("propose")
+        case Self.writes: operations.contains("write")
         case _: false
         }
     }
@@ -234,6 +248,7 @@ package struct RoomChecker: StepChecker, HostChecker, LossChecker {
             (Self.media, hasTracks, "no tab changed its tracks", "add \"media\" to the workload's mix"),
             (Self.convergence, !stored.isEmpty, "no write was confirmed", "add \"edit\" to the workload's mix"),
             (Self.log, commands.isShared, "no two tabs applied a command", "add \"propose\" to the workload's mix"),
+            (Self.writes, history.hasRivals, "no two writes competed", "add \"write\" to the workload's mix"),
             (Self.delivery, hasCalmMessage, "no message was sent in a calm period", "let the clients run for longer"),
         ]
         for (tested, isTested, reason, advice) in cases where tested == property && !isTested {

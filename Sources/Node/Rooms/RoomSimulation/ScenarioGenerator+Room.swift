@@ -16,7 +16,9 @@ extension ScenarioGenerator {
         chooseNodeCount([3, 4, 4, 5, 6, 6, 8])
         begin("A room of tabs", running: "room")
         cluster.append("room id-seed \(chooser.number(1, 1_000_000, "ids"))")
-        expect += ["messages", "offers", "connected", "convergence", "delivery", "media"].map { "always room-" + $0 }
+        expect += ["messages", "offers", "connected", "convergence", "delivery", "media", "writes"].map {
+            "always room-" + $0
+        }
         let special = nodes < 5 ? "" : chooser.one(of: ["", "readers", "readers", "outsiders", "visitors"], "special")
         if special.utf8.count > 0 { cluster.append("room \(special) 1") }
         if special.utf8.first == UInt8(ascii: "r") { expect.append("always room-rights") }
@@ -33,10 +35,10 @@ extension ScenarioGenerator {
         recoveryTime = 43_000
         network.append("latency uniform 100us..\(chooser.one(of: ["1ms", "10ms", "50ms"], "latency"))")
         cluster.append("room inbox on")
-        var mix = "edit 25% set 15% send 15% broadcast 15% dht 10% vault 5% media 15%"
+        var mix = "edit 15% set 5% write 30% send 12% broadcast 12% dht 10% vault 5% media 11%"
         var rate = 3
         if chooser.chance(50, "proposes") {
-            mix = "edit 12% set 8% send 8% broadcast 7% dht 5% vault 3% media 7% propose 50%"
+            mix = "edit 8% set 4% write 15% send 6% broadcast 6% dht 4% vault 2% media 5% propose 50%"
             rate = 6
             expect.append("always room-log")
         }

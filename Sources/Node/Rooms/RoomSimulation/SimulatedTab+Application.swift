@@ -9,13 +9,13 @@ extension SimulatedTab {
     /// An operation of the workload.
     package enum Command: Traceable, FieldListable {
         /// The operations of `workload room`.
-        package enum Kind: UInt8, Tagged { case edit, set, send, broadcast, dht, vault, media, propose = 8 }
+        package enum Kind: UInt8, Tagged { case edit, set, send, broadcast, dht, vault, media, propose = 8, write }
 
         case operation(Kind, number: UInt64, bits: UInt64)
         case request(KeyValueStore.Request)
 
         package static var kinds: [StaticString] {
-            ["edit", "set", "send", "broadcast", "dht", "vault", "media", "raft", "propose"]
+            ["edit", "set", "send", "broadcast", "dht", "vault", "media", "raft", "propose", "write"]
         }
 
         package func list<Sink: FieldSink>(into sink: inout Sink) {
@@ -43,9 +43,16 @@ extension SimulatedTab {
         case applied(UInt64?, index: UInt64, state: UInt64)
         /// A proposal was confirmed, or has failed with an error which says that it had no effect.
         case proposed(UInt64, isApplied: Bool)
+        /// A page writes a contested key, of which it has seen the value of another operation.
+        case writing(UInt64, key: UInt64, over: UInt64?)
+        /// That write was confirmed as durable.
+        case written(UInt64, isDeletion: Bool)
 
         package static var kinds: [StaticString] {
-            ["stored", "sent", "arrived", "saw", "joined", "disturbed", "reply", "applied", "proposed"]
+            [
+                "stored", "sent", "arrived", "saw", "joined", "disturbed", "reply", "applied", "proposed", "writing",
+                "written",
+            ]
         }
 
         package func list<Sink: FieldSink>(into sink: inout Sink) {
@@ -59,6 +66,8 @@ extension SimulatedTab {
             case .reply(let reply): sink.tag(6, reply)
             case .applied(let number, let index, let state): sink.tag(7, number, index, state)
             case .proposed(let number, let isApplied): sink.tag(8, number, isApplied)
+            case .writing(let number, let key, let replaced): sink.tag(9, number, key, replaced)
+            case .written(let number, let isDeletion): sink.tag(10, number, isDeletion)
             }
         }
     }
@@ -99,6 +108,7 @@ extension SimulatedTab {
             case announce(Token, to: NodeID)
             case compare(Token)
             case propose(Token)
+            case written(UInt64, isDeletion: Bool)
             case reply(KeyValueStore.Request)
         }
 
@@ -108,6 +118,8 @@ extension SimulatedTab {
         var text: Bytes = Bytes()
         var counter: Int64 = 0
         var state: SortedMap<UInt64, Bytes> = SortedMap()
+        /// What the page has last seen of each contested key.
+        var seen: SortedMap<UInt64, Bytes> = SortedMap()
         /// The peers that have joined and not left.
         var peers: [NodeID] = []
         var forwardedCount: Int = 0
@@ -118,7 +130,7 @@ extension SimulatedTab {
 
     private func node(_ name: CBOR) -> NodeID? { nodes.first { CBOR(settings.id(of: $0)) == name } }
 
-    private mutating func call(
+    mutating func call(
         _ method: StaticString, _ arguments: [CBOR.Field], then next: Application.Continuation? = nil
     ) {
         application.lastCall += 1
@@ -162,6 +174,7 @@ extension SimulatedTab {
         case .vault:
             call("vault.put", [.field("name", value), .field("value", value)], then: .grant(token, to: receiver))
         case .propose: propose(token)
+        case .write: write(token, bits: bits)
         case .media:
             adapters.changeTracks()
             if settings.defect == .hidesTracks { adapters.items = [] }
@@ -277,6 +290,7 @@ extension SimulatedTab {
         case .watch: return
         case .create: break
         case .propose(let token): outputs.append(.proposed(token.number, isApplied: true))
+        case .written(let number, let isDeletion): outputs.append(.written(number, isDeletion: isDeletion))
         case .report(let token): outputs.append(.stored(token.number))
         case .grant(let token, to: let reader):
             let key = CBOR(settings.key(of: reader))

@@ -26,7 +26,7 @@ extension SimulatedTab: Subject {
     enum Defect: Int, Sendable {
         case acceptsAnySignature = 1
         case readersMayWrite, losesRecords, everyTabCreatesRaft, passesNeverExpire
-        case repeatsMessages, offersOutOfTurn, hidesTracks, proposesTwice, savesEmptySnapshots
+        case repeatsMessages, offersOutOfTurn, hidesTracks, proposesTwice, savesEmptySnapshots, writesBlindly
     }
 
     /// The settings of the `room` protocol in a scenario.
@@ -118,9 +118,10 @@ extension SimulatedTab: Subject {
     package static func answer(in output: Output) -> KeyValueStore.Reply? {
         switch output {
         case .reply(let reply): reply
-        case .stored(let number), .arrived(let number, _): KeyValueStore.Reply(to: number, .done)
+        case .stored(let number), .arrived(let number, _), .written(let number, _):
+            KeyValueStore.Reply(to: number, .done)
         case .proposed(let number, let isApplied): isApplied ? KeyValueStore.Reply(to: number, .done) : nil
-        case .sent, .saw, .joined, .disturbed, .applied: nil
+        case .sent, .saw, .joined, .disturbed, .applied, .writing: nil
         }
     }
 

@@ -40,6 +40,10 @@ extension Room.Network {
         guard let other = try? Room.Profile(from: &reader), let signature = try? reader.bytes(limit: 64) else {
             throw Room.Failure(.violation, "a malformed hello")
         }
+        // An older peer would misread what tabs write. The nodes of a cluster stay linked while they are upgraded.
+        guard other.features.contains(.writeBases) || other.pass.role == .member && pass.role == .member else {
+            throw Room.Failure(.version, "the peer is older; reload its page, or upgrade it")
+        }
         guard other.pass.holder == connection.key else { throw Room.Failure(.forged, "another key than expected") }
         let text = transcript(
             other, isOfferer: !connection.isOfferer, own: connection.remoteHash, other: connection.localHash)

@@ -20,6 +20,8 @@ extension Room {
         package static var groupQuestions: Features { Features(rawValue: 16) }
         /// It opens the sealed messages of tabs.
         package static var sealing: Features { Features(rawValue: 32) }
+        /// It reads writes that have a `WriteBasis`, like every peer but those of 7099032f and earlier.
+        package static var writeBases: Features { Features(rawValue: 64) }
     }
 
     /// The other end of a link.

@@ -17,7 +17,7 @@ extension Channel {
 
         /// Whether all CRDTs are empty.
         public var isEmpty: Bool {
-            register.entries.isEmpty && counter.isEmpty && set.values.isEmpty && log.entries.isEmpty && text.count == 0
+            register.value == nil && counter.isEmpty && set.values.isEmpty && log.entries.isEmpty && text.count == 0
                 && list.count == 0 && !map.values.contains { !$0.isEmpty }
         }
 
@@ -47,9 +47,9 @@ extension Channel {
         }
 
         /// Translates an edit into operations on the current state, or returns `nil` if its position is invalid.
-        func changes(for edit: Edit) -> [Change<Dot>]? {
+        func changes(for edit: Edit, on basis: WriteBasis? = nil) -> [Change<Dot>]? {
             switch edit {
-            case .write(let value): return [.write(value, over: register.entries.map { $0.dot })]
+            case .write(let value): return [register.change(writing: value, on: basis)]
             case .add(let amount): return [.add(amount)]
             case .reset: return [.reset(counter.contributions)]
             case .insert(let value): return [.insert(value, over: set.additions[value] ?? [])]
@@ -62,15 +62,15 @@ extension Channel {
                 return [.place(added, under: parent, isLeft: isLeft)]
             case .drop(let index, let count): return list.spans(at: index, count: count).map { [.drop($0)] }
             case .at(let key, let edit):
-                return (map[key] ?? Content()).changes(for: edit)?.map { .at(key, $0) }
-            case .clear(let key): return (map[key] ?? Content()).clearingChanges.map { .at(key, $0) }
+                return (map[key] ?? Content()).changes(for: edit, on: basis)?.map { .at(key, $0) }
+            case .clear(let key): return (map[key] ?? Content()).clearingChanges(on: basis).map { .at(key, $0) }
             }
         }
 
         /// The operations that remove all current content except log entries.
-        private var clearingChanges: [Change<Dot>] {
+        private func clearingChanges(on basis: WriteBasis?) -> [Change<Dot>] {
             var changes: [Change<Dot>] = []
-            if !register.entries.isEmpty { changes.append(.write(nil, over: register.entries.map { $0.dot })) }
+            if register.value != nil { changes.append(register.change(writing: nil, on: basis)) }
             if !counter.isEmpty { changes.append(.reset(counter.contributions)) }
             for (value, dots) in zip(set.additions.keys, set.additions.values) {
                 changes.append(.remove(value, over: dots))
@@ -78,7 +78,7 @@ extension Channel {
             if let spans = text.spans(at: 0, count: text.count), !spans.isEmpty { changes.append(.erase(spans)) }
             if let spans = list.spans(at: 0, count: list.count), !spans.isEmpty { changes.append(.drop(spans)) }
             for (key, content) in zip(map.keys, map.values) {
-                changes += content.clearingChanges.map { .at(key, $0) }
+                changes += content.clearingChanges(on: nil).map { .at(key, $0) }
             }
             return changes
         }

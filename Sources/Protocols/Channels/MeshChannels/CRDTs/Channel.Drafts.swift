@@ -42,7 +42,9 @@ extension Channel {
             return index
         }
 
-        func changes(for edit: Edit, at index: Int) -> [Change<Dot>]? { drafts.values[index].changes(for: edit) }
+        func changes(for request: EditRequest, at index: Int) -> [Change<Dot>]? {
+            drafts.values[index].changes(for: request.edit, on: request.basis)
+        }
 
         mutating func apply(_ change: Change<Dot>, at index: Int, _ context: OperationContext, _ graph: CausalGraph) {
             var innermost = change

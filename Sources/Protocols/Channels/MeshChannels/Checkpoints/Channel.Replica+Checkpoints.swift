@@ -28,7 +28,9 @@ extension Channel.Replica {
             content.map = pruned(content.map, &isKept)
             // A concurrent edit may refer to the totals of a counter, and to the positions of deleted elements.
             let isUnused = content.counter.sums.isEmpty && content.text.isUnused && content.list.isUnused
-            if !isUnused || !content.map.isEmpty || !content.isEmpty { result[key] = content }
+            if !isUnused || !content.map.isEmpty || !content.isEmpty || !content.register.entries.isEmpty {
+                result[key] = content
+            }
         }
         return result
     }

@@ -28,8 +28,10 @@ extension Channel.Replica {
     func reassembled(_ content: Channel.Content) -> Channel.Content {
         var content = content
         for index in content.register.entries.indices {
-            if let value = reassembled(content.register.entries[index].value) {
-                content.register.entries[index].value = value
+            let (stored, value) = (content.register.entries[index].value, content.register.entries[index].bareValue)
+            if let whole = reassembled(value) {
+                let header = stored.part(0..<stored.count - value.count)
+                content.register.entries[index].value = header.isEmpty ? whole : Bytes(header.storage + whole.slice)
             }
         }
         content.log.entries = reassembled(content.log.entries)
@@ -73,7 +75,8 @@ extension Channel.Replica {
         var parts: [[Channel.EditRequest]] = []
         var last: [Channel.EditRequest] = []
         for request in requests {
-            let edit = request.edit.withManifests { value in
+            var shortened = request
+            shortened.edit = request.edit.withManifests { value in
                 guard value.count > limit / 2, value.count <= KeyValueStore.longValueByteLimit else { return nil }
                 let manifest = unusedManifest(for: value, number: random(parts.count), at: now)
                 for (number, (_, part)) in Self.pieces(of: value, limit).enumerated() {
@@ -84,7 +87,7 @@ extension Channel.Replica {
                 }
                 return manifest.bytes
             }
-            last.append(Channel.EditRequest(request.stream, edit))
+            last.append(shortened)
         }
         return parts.isEmpty ? nil : parts + [last]
     }
@@ -124,7 +127,7 @@ extension Channel.Replica {
         var deletions: [Channel.EditRequest] = []
         for request in requests {
             guard let content = contents[request.stream] else { continue }
-            for manifest in content.replaced(by: request.edit) {
+            for manifest in content.replaced(by: request.edit, on: request.basis) {
                 for key in contents[manifest.keyPrefix]?.keys ?? [] {
                     deletions.append(Channel.EditRequest(manifest.keyPrefix, .clear(key)))
                 }
@@ -153,18 +156,22 @@ extension KeyValueStore.Manifest {
 
 extension Channel.Content {
     /// Returns the manifests of the long values that an edit replaces or removes.
-    fileprivate func replaced(by edit: Channel.Edit) -> [KeyValueStore.Manifest] {
+    fileprivate func replaced(by edit: Channel.Edit, on basis: WriteBasis?) -> [KeyValueStore.Manifest] {
         switch edit {
-        case .write: register.values.compactMap { KeyValueStore.Manifest($0) }
-        case .at(let key, let edit): map[key]?.replaced(by: edit) ?? []
-        case .clear(let key): map[key]?.registers ?? []
+        case .write(let value): manifests(replacedBy: value, on: basis)
+        case .at(let key, let edit): map[key]?.replaced(by: edit, on: basis) ?? []
+        case .clear(let key): map[key]?.clearedManifests(on: basis) ?? []
         case .add, .reset, .insert, .remove, .append, .type, .erase, .place, .drop: []
         }
     }
 
-    /// The manifests in the register and in all nested registers.
-    private var registers: [KeyValueStore.Manifest] {
-        register.values.compactMap { KeyValueStore.Manifest($0) } + map.values.flatMap { $0.registers }
+    /// The manifests that clearing removes from the register and from all nested registers.
+    private func clearedManifests(on basis: WriteBasis?) -> [KeyValueStore.Manifest] {
+        manifests(replacedBy: nil, on: basis) + map.values.flatMap { $0.clearedManifests(on: nil) }
+    }
+
+    private func manifests(replacedBy value: Bytes?, on basis: WriteBasis?) -> [KeyValueStore.Manifest] {
+        register.outcome(writing: value, on: basis).replaced.compactMap { KeyValueStore.Manifest($0.bareValue) }
     }
 }
 

@@ -47,7 +47,7 @@ extension Channel {
                 let stream = request.stream
                 let draft = requests.count > 1 ? drafts.index(for: request, in: contents) : nil
                 let changes =
-                    if let draft { drafts.changes(for: request.edit, at: draft) } else { changes(for: request) }
+                    if let draft { drafts.changes(for: request, at: draft) } else { changes(for: request) }
                 guard let changes else { return nil }
                 for change in changes {
                     let referenced = change.translated({ graph.reference(to: $0, by: author, isTagged: isTagged) }) {
@@ -76,13 +76,13 @@ extension Channel {
 
         private func changes(for request: EditRequest) -> [Change<Dot>]? {
             let (index, isPresent) = contents.position(of: request.stream)
-            guard isPresent else { return Content().changes(for: request.edit) }
+            guard isPresent else { return Content().changes(for: request.edit, on: request.basis) }
             // Reading only the text avoids retaining the arrays of all other CRDTs for each keystroke.
             switch request.edit {
             case .type(let added, at: let offset): return contents.values[index].text.changes(typing: added, at: offset)
             case .erase(let offset, let count): return contents.values[index].text.changes(erasing: count, at: offset)
             case .write, .add, .reset, .insert, .remove, .append, .place, .drop, .at, .clear:
-                return contents[at: index].changes(for: request.edit)
+                return contents[at: index].changes(for: request.edit, on: request.basis)
             }
         }
 

@@ -118,7 +118,7 @@ extension Channel.Content {
 
 extension Channel.Operation {
     /// Its change of a CRDT other than a map, with the keys of the maps around that.
-    fileprivate var innermost: (keys: [Bytes], change: Channel.Change<Channel.OperationReference>) {
+    package var innermost: (keys: [Bytes], change: Channel.Change<Channel.OperationReference>) {
         var (keys, inner): ([Bytes], Channel.Change<Channel.OperationReference>) = ([], change)
         while case .at(let name, let next) = inner { (keys, inner) = (keys + [name], next) }
         return (keys, inner)
@@ -158,7 +158,10 @@ extension Channel.Batch {
         #endif
         switch change {
         case .pass, .at: return nil
-        case .write(let value?, _): return .write(isElided(number) ? nil : pieces.whole(value))
+        case .write(let stored?, _):
+            guard !isElided(number) else { return .write(nil) }
+            let (header, value): (Channel.Register.Header, Bytes) = Channel.Register.Header.split(stored)
+            return header.hasValue ? .write(pieces.whole(value)) : header.kind == .deletion ? .clear : nil
         case .write(nil, _): return .clear
         case .add(let amount): return .add(amount)
         case .reset: return .reset

@@ -60,9 +60,11 @@ extension Channel.Node {
 }
 
 extension Channel.Register {
-    /// The concurrent values as they are stored, with their authors and IDs, oldest first.
+    /// The concurrent values as they are stored, with their authors and IDs, in the order of ``values``.
     package var storedEntries: [Channel.Log.Entry] {
-        entries.map { Channel.Log.Entry(dot: $0.dot, version: $0.version, value: $0.value) }
+        writes.filter { $0.mayShow }.map {
+            Channel.Log.Entry(dot: $0.entry.dot, version: $0.entry.version, value: $0.value)
+        }
     }
 }
 
