@@ -2,6 +2,7 @@
 declare module "react" {
     export function useCallback<Callback extends Function>(callback: Callback, dependencies: unknown[]): Callback;
     export function useEffect(effect: () => (() => void) | undefined, dependencies: unknown[]): void;
+    export function useMemo<Value>(make: () => Value, dependencies: unknown[]): Value;
     export function useRef<Value>(initial: Value): { current: Value };
     export function useState<State>(initial: State): [State, (next: State) => void];
     export function useSyncExternalStore<Snapshot>(

@@ -3,8 +3,9 @@ declare module "yjs" {
     export class Doc {
         store: { clients: Map<number, unknown>; pendingStructs: object | null; pendingDs: Uint8Array | null };
         on(type: string, listener: Function): void;
+        transact(change: () => void): void;
     }
-    export function applyUpdate(doc: Doc, update: Uint8Array): void;
+    export function applyUpdate(doc: Doc, update: Uint8Array, origin?: unknown): void;
     export function encodeStateAsUpdate(doc: Doc, stateVector?: Uint8Array): Uint8Array;
     export function encodeStateVector(doc: Doc): Uint8Array;
     export function mergeUpdates(updates: Uint8Array[]): Uint8Array;

@@ -16,6 +16,7 @@ const SLOTS_KEY = "mesh.slots";
 export async function joinInBrowser(link, options, { wasm, hasMedia }, makeRoom) {
     checkContext();
     checkOptions(link, options);
+    if (options.persist !== false) requestPersistence().catch(() => {});
     const platform = {
         port: startWorker(),
         module: loadCore(options.wasm, wasm),
@@ -40,7 +41,8 @@ export async function eraseInBrowser(link, options, wasm) {
 }
 
 /**
- * Asks the browser not to evict this site's data when space is short, and returns whether it agrees.
+ * Asks the browser not to evict this site's data when space is short, and returns whether it agrees. `join` asks
+ * too, but does not tell the answer.
  * @returns {Promise<boolean>}
  */
 export async function requestPersistence() {
@@ -156,7 +158,7 @@ function followPage({ host, connections }) {
     const { signal } = following;
     /** @type {string | undefined} */
     let slot;
-    // The slot is noted only while this page does not hold it, because a duplicated tab gets a copy of `sessionStorage`.
+    // The slot is noted only while this page does not hold it, because a duplicated tab copies `sessionStorage`.
     const resume = () => {
         const room = slot?.replace(/\d+$/, "");
         if (room) editSlots((slots) => slots.filter((other) => !other.startsWith(room)));

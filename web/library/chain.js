@@ -1,8 +1,7 @@
+import { heldCopyOf } from "./document.js";
 import { checkArgument } from "./errors.js";
 import { randomBytes } from "./keys.js";
-import { Recent } from "./recent.js";
-import { assignments, read } from "./tree.js";
-import { checkName, decodeValue, encodeValue, isPlainObject, toHex } from "./values.js";
+import { checkName, field, isPlainObject, isSame, toHex } from "./values.js";
 
 /** @typedef {import("./key-value.js").KeyValue} KeyValue */
 /** @typedef {import("./values.js").Value} Value */
@@ -10,28 +9,14 @@ import { checkName, decodeValue, encodeValue, isPlainObject, toHex } from "./val
 /** The time in this page's latest key, and the number of its earlier keys with that time. */
 let [lastTime, count] = [0, 0];
 
-/**
- * For each map: the paths that the program has read in this task, as JSON, and whether they had a value.
- * @type {WeakMap<KeyValue, Recent<string, boolean>>}
- */
-const reads = new WeakMap();
-/**
- * The path of each object that a chain has handed out, as JSON.
- * @type {WeakMap<object, string>}
- */
-const origins = new WeakMap();
+/** @type {WeakMap<KeyValue, import("./reader.js").Reader>} */
+const readers = new WeakMap();
 
 /** Returns a unique key that sorts by time, and after this page's earlier ones whatever the clock does. */
 function nextKey() {
     const now = Date.now();
     [lastTime, count] = now > lastTime ? [now, 0] : [lastTime, count + 1];
     return `${lastTime.toString(36)}-${count.toString(36).padStart(6, "0")}${toHex(randomBytes(8))}`;
-}
-
-/** @type {(value: Value) => Value} */
-function copyOf(value) {
-    if (!isPlainObject(value)) return value === undefined ? value : decodeValue(encodeValue(value));
-    return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, copyOf(inner)]));
 }
 
 /**
@@ -47,6 +32,7 @@ export function chain(map) {
 /** A path in a tree of shared values. */
 export class Chain {
     #map;
+    #reader;
 
     /**
      * @param {KeyValue} map
@@ -54,6 +40,8 @@ export class Chain {
      */
     constructor(map, path) {
         this.#map = map;
+        this.#reader = readers.get(map) ?? map.document.addReader(true, true);
+        readers.set(map, this.#reader);
         /** @readonly */
         this.path = path;
     }
@@ -65,8 +53,7 @@ export class Chain {
     }
 
     /**
-     * Replaces the value. Concurrent writes to the fields of a former object end with it, unless the value is a changed
-     * copy of that. Right after a read has found nothing, the value is a default, which replaces nothing at peers.
+     * Writes what differs from the value that this page has last read here, so that concurrent changes are kept.
      * @param {Value} value
      */
     async put(value) {
@@ -88,8 +75,7 @@ export class Chain {
      */
     async set(value) {
         checkArgument(value !== undefined, "undefined is not a value; use null");
-        // Nobody else assigns to this key, so the object needs no identity of its own.
-        return this.get(nextKey()).#write(value, { isUnique: true });
+        return this.get(nextKey()).#write(value);
     }
 
     delete() {
@@ -98,7 +84,7 @@ export class Chain {
 
     /** @returns {Promise<Value>} What this device has; `undefined` if nothing. */
     val() {
-        return this.#map.readInOrder(() => this.#handOut(read(this.#map, this.path)));
+        return this.#map.inTurn(() => this.#reader.read(this.#storedPath())?.copy());
     }
 
     async exists() {
@@ -116,13 +102,13 @@ export class Chain {
      * @returns {() => void} A function that stops it.
      */
     on(listener) {
-        /** @type {string | undefined | null} */
+        /** @type {import("./version.js").Version | undefined | null} */
         let last = null;
-        return this.#map.watch(() => {
-            const value = read(this.#map, this.path);
-            if (last === (last = JSON.stringify(value))) return;
-            listener(this.#handOut(value), this.path.at(-1));
-            reads.get(this.#map)?.delete(JSON.stringify(this.path));
+        return this.#map.subscribe(() => {
+            const [before, version] = [last, this.#reader.read(this.#storedPath())];
+            last = version;
+            if (before === null || (before !== version && !isSame(before?.content, version?.content)))
+                listener(version?.copy(), this.path.at(-1));
         });
     }
 
@@ -169,51 +155,38 @@ export class Chain {
         });
     }
 
-    /**
-     * Notes a read, and returns a copy, so that what the program changes in it shows as a difference when it is saved.
-     * @param {Value} value
-     */
-    #handOut(value) {
-        const recent = reads.get(this.#map) ?? new Recent((forget) => setTimeout(forget));
-        const copy = structuredClone(value);
-        reads.set(this.#map, recent);
-        recent.delete(JSON.stringify(this.path));
-        recent.note(JSON.stringify(this.path), value !== undefined);
-        for (const [object, path] of this.#objectsOf(copy)) origins.set(object, path);
-        return copy;
-    }
-
-    /**
-     * Returns an object and those in its fields, with the paths that they have here.
-     * @param {Value} value
-     * @returns {[object, string][]}
-     */
-    #objectsOf(value) {
-        if (!isPlainObject(value)) return [];
-        return [[value], ...Object.entries(value).map((entry) => entry.reverse())]
-            .filter(([inner]) => inner && typeof inner === "object")
-            .map(([inner, ...name]) => [inner, JSON.stringify([...this.path, ...name])]);
+    /** Returns the path with the id of each item in place of its index, which is empty if there is no such item. */
+    #storedPath() {
+        /** @type {string[]} */
+        const path = [];
+        for (const name of this.path) {
+            const array = path.length > 0 && /^\d+$/.test(name) ? this.#reader.peek(path)?.opened : undefined;
+            path.push(array?.isArray ? ([...array.children.keys()][Number(name)] ?? "") : name);
+        }
+        return path;
     }
 
     /**
      * @param {Value} value
-     * @param {import("./tree.js").Manner} manner
+     * @param {import("./change.js").Manner} manner
      */
     async #write(value, manner = {}) {
         checkArgument(
             this.path.length > 0 || value === undefined || isPlainObject(value),
             "the root of a chain must be an object",
         );
-        // The write may have to wait for the stored values, and the caller may change its object meanwhile.
-        const copy = copyOf(value);
-        const [recent, path] = [reads.get(this.#map), JSON.stringify(this.path)];
-        // The program may have looked for this field in its object.
-        manner.isGuess =
-            recent?.has(path) || [...(recent?.keys() ?? [])].pop() === JSON.stringify(this.path.slice(0, -1));
-        if (this.#objectsOf(value).some(([object, place]) => origins.get(object) === place)) manner.source = "copied";
-        else if (recent?.get(path)) manner.source = "read";
-        recent?.delete(path);
-        await this.#map.assignInOrder(() => assignments(this.#map, this.path, copy, manner));
+        const [copy, reader] = [heldCopyOf(value), this.#reader];
+        await this.#map.inTurn(() => {
+            const path = this.#storedPath();
+            if (path.length > 0) return this.#map.document.write(reader, [[path, copy]], manner);
+            const former = manner.merges ? [] : (reader.basisOf([], undefined)?.children?.keys() ?? []);
+            const names = [...new Set([...former, ...Object.keys(copy ?? {})])];
+            return this.#map.document.write(
+                reader,
+                names.map((name) => [[name], field(copy, name)]),
+                manner,
+            );
+        });
         return this;
     }
 }

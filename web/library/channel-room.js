@@ -1,11 +1,10 @@
 import { Channel } from "./channel.js";
 import { ClosedChannel } from "./closed-channel.js";
-import { mergeContext } from "./conflicts.js";
+import { conflictsOf } from "./conflicts.js";
 import { Emitter } from "./emitter.js";
 import { checkArgument, checkedOptions, MeshError, toError } from "./errors.js";
 import { LOCAL_CHANNEL } from "./keyed-data.js";
 import { importKeyPair, randomBytes } from "./keys.js";
-import { NativeSync } from "./native-sync.js";
 import { toMilliseconds, toPeer } from "./peer.js";
 import { checkName, fromUTF8 } from "./values.js";
 
@@ -58,7 +57,6 @@ const SYNC_PAUSE = 250;
  */
 export class ChannelRoom extends Emitter {
     #host;
-    #nativeSync;
     /** @type {Map<string, Channel>} */
     #channels = new Map();
     /** @type {Map<string, ClosedChannel>} */
@@ -118,23 +116,31 @@ export class ChannelRoom extends Emitter {
     constructor({ host, link, name, hasHub }, moreEvents = []) {
         super(["join", "leave", "peers", "status", "conflict", "error", "signal", ...moreEvents]);
         this.#host = host;
-        this.#nativeSync = new NativeSync(host, this);
+        /**
+         * The writes that have lost.
+         * @readonly
+         */
+        this.conflicts = conflictsOf(host);
         /** The link that was joined. Whoever has it can join with the same role. */
         this.link = link;
         /** The name that peers see. */
         this.name = name;
         host.handle("ready", ({ id, key, role, expiry, room: network, allowsFallback }) => {
-            mergeContext(host).id = id;
+            [host.id, host.isReader] = [id, role === "reader"];
             Object.assign(this, { id, key, role, network, allowsFallback });
             Object.assign(this, { expiry: toMilliseconds(expiry), name: name || id });
             this.#update({ network, hub: hasHub ? "connecting" : "unused" });
         });
         host.handle("slot", (_, otherKeys) => (this.otherKeys = otherKeys));
         host.handle("network", ([network, isFallback]) => this.#update({ network, isFallback }));
+        host.handle("conflict", (conflict, isWatched) => {
+            if (this.emit("conflict", conflict) || isWatched) return;
+            const place = [conflict.channel ?? "shared state", ...conflict.path].join("/");
+            console.warn("Mesh: a write to %s has lost, and is kept in room.conflicts:", place, conflict.lost);
+        });
         host.handle("signal", (signal) => this.emit("signal", signal));
         host.handle("peers", (/** @type {any[]} */ peers) => {
             this.#setPeers(peers.map(toPeer));
-            if (peers.every(({ role }) => role !== "member")) mergeContext(host).native.clear();
             for (const peer of this.#peers) if (this.#joined.has(peer.id)) this.#joined.set(peer.id, peer);
         });
         host.handle("join", (id) => {
@@ -241,7 +247,7 @@ export class ChannelRoom extends Emitter {
      * Waits until this node and each of its peers have what the other had: the edits of the channels that both have
      * opened, and the shared state. A node that has just joined first waits for its peers.
      * @param {{ timeout?: number, peers?: number, channels?: Channel[] }} options `timeout` is in ms; the default is
-     *     30 s. `peers` is the least number of peers that must count; the default is 0. `channels` are those that a
+     *     30 s. `peers` is the least number of peers that must count; the default is 1. `channels` are those that a
      *     peer must hold in order to count; by default all that were opened, and the shared state.
      * @returns {Promise<string[]>} The ids of the peers that hold the data and may pass it on.
      */
@@ -249,7 +255,7 @@ export class ChannelRoom extends Emitter {
         checkedOptions(options, "sync", ["timeout", "peers", "channels"]);
         const closed = [...this.#closedChannels.values()].filter(({ name }) => name !== LOCAL_CHANNEL);
         const opened = [...this.#channels.values(), ...closed];
-        const { timeout = DEFAULT_SYNC_TIMEOUT, peers = 0, channels = opened } = options;
+        const { timeout = DEFAULT_SYNC_TIMEOUT, peers = 1, channels = opened } = options;
         checkArgument(
             Array.isArray(channels) && channels.every((channel) => opened.includes(channel)),
             "channels is an array of this room's channels",
@@ -270,17 +276,17 @@ export class ChannelRoom extends Emitter {
         const deadline = performance.now() + timeout;
         const timeLeft = () => Math.max(1, Math.ceil(deadline - performance.now()));
         const compare = () => this.#host.call("sync", { timeout: timeLeft(), ...required });
-        const context = mergeContext(this.#host);
         for (let left = timeout; left > 0; left = deadline - performance.now()) {
             if (this.#peers.length < peers && !this.#status.closed) {
                 await this.#peersChange(left);
                 continue;
             }
-            const { copyCount } = context;
             ids = await compare();
-            await this.#nativeSync.copyAfterSync(ids, required.channels);
-            await this.#nativeSync.copyRest(timeLeft());
-            if (context.copyCount > copyCount) ids = await this.#host.finishWrites().then(compare);
+            // Initial content that no peer has is stored now, and what has arrived may have needed a repair.
+            if (ids.length > 0) this.#host.tell("synced");
+            const hasWritten = await this.#host.settle();
+            if (hasWritten) ids = await compare();
+            await this.conflicts.list();
             if (ids.length >= peers) return ids;
             await this.#peersChange(Math.min(left, SYNC_PAUSE));
         }
@@ -320,6 +326,7 @@ export class ChannelRoom extends Emitter {
      * @returns {Promise<Uint8Array>}
      */
     async export() {
+        this.#host.tell("synced");
         await this.#host.finishWrites();
         await this.#host.call("commit", {});
         return this.#host.call("export", {});
@@ -330,7 +337,7 @@ export class ChannelRoom extends Emitter {
      * kept. It fails with `undeliverable` if a peer has not confirmed a broadcast; the room is closed then too.
      */
     leave() {
-        return (this.#leaving ??= this.#host.leave(() => this.#nativeSync.copyBeforeLeaving()));
+        return (this.#leaving ??= this.#host.leave());
     }
 
     /** @protected */
@@ -344,7 +351,7 @@ export class ChannelRoom extends Emitter {
      * @returns {unknown[][]}
      */
     listenerAdded(type) {
-        if (type === "conflict") mergeContext(this.#host).report = (conflict) => this.emit("conflict", conflict);
+        if (type === "conflict") return this.conflicts.value.map((conflict) => [conflict]);
         return type === "join" ? Array.from(this.#joined.values(), (peer) => [peer]) : [];
     }
 

@@ -1,7 +1,9 @@
 import { Address } from "./address.js";
+import { ChannelConflicts, CONFLICTS } from "./channel-conflicts.js";
 import { Counter, Log, Register, SharedSet } from "./crdts.js";
 import { Emitter } from "./emitter.js";
-import { DELETED } from "./generations.js";
+import { DELETED } from "./layout.js";
+import { SEQUENCE_NOTES, SequenceNotes } from "./sequence-notes.js";
 import { List, SharedText } from "./sequences.js";
 import { SharedMap } from "./shared-map.js";
 import { decodeValue, encodeValue, fromUTF8 } from "./values.js";
@@ -17,6 +19,7 @@ import { Watchable } from "./watchable.js";
  * @property {string} author
  * @property {number} sequence The number of its batch among the author's.
  * @property {string} stream
+ * @property {string[]} keys The keys of the maps around the CRDT, as they are stored.
  * @property {string} kind
  * @property {number} time Milliseconds since 1970, by the author's clock.
  * @property {Record<string, number>} clock The vector clock: how much of each author its author had seen.
@@ -73,16 +76,22 @@ export class Channel extends Emitter {
         /** @readonly */
         this.presence = new Presence(host, channel, ownId);
         host.call("channel.open", { channel }).catch((error) => host.report(error));
+        const { scope } = this.#address;
+        const conflicts = (scope.conflicts = new ChannelConflicts(this.#address));
+        scope.notes = new SequenceNotes(this.#address);
+        scope.isWritable = () => this.isWritable;
+        host.handle("written", (event) => isAbout(channel, event) && conflicts.noteChange());
         host.handle("operation", (event) => {
             if (!isAbout(channel, event)) return;
             const { author, sequence, time, edits, clock } = event;
-            for (const [stream, kind] of edits) {
-                if (asText(stream) === DELETED) continue;
+            for (const [stream, kind, keys] of edits) {
+                if ([DELETED, CONFLICTS, SEQUENCE_NOTES].includes(asText(stream))) continue;
                 const local = author === ownId;
                 this.emit("operation", {
                     author,
                     sequence,
                     stream: asText(stream),
+                    keys: keys.map(asText),
                     kind,
                     time,
                     clock: Object.fromEntries(clock),
@@ -177,6 +186,14 @@ export class Channel extends Emitter {
         return found ? pastContent(found) : undefined;
     }
 
+    /**
+     * Is false if the channel's roles are known to forbid this node's edits.
+     * @protected
+     */
+    get isWritable() {
+        return true;
+    }
+
     /** @protected */
     listenerAdded() {
         const { host, channel } = this.#address;
@@ -214,7 +231,7 @@ export class Presence extends Watchable {
         this.markLoaded();
     }
 
-    /** @param {Value} value At most 1 kB; `null` withdraws it. */
+    /** @param {Value} value At most 16 KiB; `null` withdraws it. */
     async set(value) {
         const status = value === null ? new Uint8Array() : encodeValue(value);
         await this.#host.call("channel.appear", { channel: this.#channel, status });

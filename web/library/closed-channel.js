@@ -37,6 +37,11 @@ export class ClosedChannel extends Channel {
         return this.members.value.find(({ key }) => key === this.#ownKey)?.role;
     }
 
+    /** @protected */
+    get isWritable() {
+        return this.members.value.length === 0 || this.role === "writer";
+    }
+
     /**
      * Adds a member or changes its role. Only the creator may.
      * @param {string} key

@@ -1,22 +1,15 @@
 // The CRDTs without indices. Each write resolves once it is durable on this device, and `value` shows it by then.
-import { mergeContext } from "./conflicts.js";
 import { checkArgument } from "./errors.js";
-import { DELETED } from "./generations.js";
-import { FLAG, isFirstIncrement } from "./guesses.js";
-import { addsUp, isBlank, isSame } from "./merge.js";
-import { Reads } from "./recent.js";
-import { areEqual, decodeValue, digestOf, encodeValue, toUTF8 } from "./values.js";
+import { DELETED } from "./layout.js";
+import { isBlank } from "./legacy-merge.js";
+import { areEqual, decodeValue, encodeValue, isRelative, isSame } from "./values.js";
 import { Watchable } from "./watchable.js";
 
 /** @typedef {import("./address.js").Address} Address */
 /** @typedef {import("./values.js").Value} Value */
 
-/** Is among the defaults of a register from its clearing until a write that has seen that. */
-const CLEARED = toUTF8("~g000000000001");
-
 /**
- * One value, of which the latest write wins. A write right after `value` was found empty is a default, which loses
- * against every other write and every older default.
+ * One value, which is written like that of a map's key.
  * @template [Item=Value]
  * @extends {Watchable<Item | undefined>}
  */
@@ -24,138 +17,105 @@ export class Register extends Watchable {
     #address;
     /** @type {readonly Item[]} */
     #values = [];
+    /** @type {Uint8Array | undefined} */
+    #bytes;
     /**
-     * The values that are defaults, which a second register repeats.
+     * What the page has last read, unless it has written since.
+     * @type {{ bytes?: Uint8Array } | undefined}
+     */
+    #read;
+    /**
+     * The last write that is on its way.
+     * @type {{ bytes?: Uint8Array } | undefined}
+     */
+    #pending;
+    /**
+     * The values that an earlier library has noted as defaults, which rank below all others.
      * @type {Uint8Array[]}
      */
     #defaults = [];
-    /** Whether the latest write is a default that has lost, which older tabs and native nodes show nevertheless. */
-    #isDisputed = false;
-    /** How many of `#defaults` are among the values, and how many an older tab or a native node has overwritten. */
-    #notes = { live: 0, stale: 0 };
-    /** Whether the value is only the default `null`. */
-    #isPlaceholder = false;
-    #isCleared = false;
-    #placeOfDefaults;
-    /** @type {import("./conflicts.js").Copier} */
-    #copier;
-    /** The writes that are on their way, which a copy would replace. */
-    #writeCount = 0;
-    /** @type {Reads<"isEmpty", boolean>} */
-    #reads = new Reads();
+    #nameOfDefaults;
 
     /** @param {Address} address */
     constructor(address) {
-        super(undefined);
+        super(undefined, address.host);
         this.#address = address;
         address.deletions.add(address, ([before = this.#values]) => ({
-            hasShrunk: before.length > 0 && !isSame(before.at(-1), this.value),
-            lost: isSame(before.at(-1), this.value) ? this.value : undefined,
-            remove: () => this.clear(),
+            hasShrunk: before.length > 0 && !isSame(before.at(-1), this.current),
+            lost: isSame(before.at(-1), this.current) ? this.current : undefined,
+            remove: () => ((this.#read = undefined), this.clear()),
         }));
-        this.#placeOfDefaults = { stream: DELETED, path: [`default${JSON.stringify(address.names)}`] };
-        this.#copier = { place: address, isDue: false, copy: () => this.#copy() };
-        mergeContext(address.host).copiers.push(this.#copier);
+        address.watchDeletion((deletion) => this.#expect(undefined, deletion));
+        this.#nameOfDefaults = `default${JSON.stringify(address.names)}`;
+        const fail = (/** @type {Error} */ error) => this.markFailed(error);
         // The core reports in the order of the watches.
-        address.watch(
-            "register",
-            (/** @type {Uint8Array[]} */ notes) => {
-                this.#defaults = notes.filter((note) => !areEqual(note, CLEARED));
-                this.#isCleared = this.#defaults.length < notes.length;
-            },
-            (error) => this.markFailed(error),
-            this.#placeOfDefaults,
-        );
-        address.watch(
-            "register",
-            (/** @type {Uint8Array[]} */ values) => {
-                address.deletions.note(address, this.#values);
-                const [former, formerCount] = [this.#values.at(-1), this.#repeatCount];
-                const defaults = values.filter((bytes) => this.#defaults.some((other) => areEqual(bytes, other)));
-                const edits = values.filter((bytes) => !defaults.includes(bytes));
-                const blankness = (/** @type {Uint8Array} */ bytes) => Number(isBlank(decodeValue(bytes)));
-                defaults.reverse().sort((first, second) => blankness(second) - blankness(first));
-                this.#values = [...defaults, ...edits].map(decodeValue);
-                this.#isPlaceholder = edits.length === 0 && this.#values.at(-1) === null;
-                const index = this.#values.findIndex((value) => isSame(value, former));
-                const before = this.#notes;
-                const notes = (this.#notes = { live: defaults.length, stale: this.#defaults.length - defaults.length });
-                const isOverwritten = notes.stale > before.stale || (notes.stale > 0 && notes.live < before.live);
-                const isUnseen = index >= 0 || (this.#isDisputed && isOverwritten && values.length > 0);
-                if (isUnseen && !isSame(former, this.#values.at(-1)))
-                    this.#reportLoss(former, index >= 0 && index < defaults.length);
-                const isSum = edits.length > 0 ? addsUp(undefined, former) : former === 1;
-                const isRepeated = isSum && isSame(former, this.#values.at(-1)) && this.#repeatCount > formerCount;
-                const isRevived = this.#isCleared && this.isLoaded && former === undefined && edits.length > 0;
-                if (isRepeated || isRevived) address.reportLoss(former);
-                this.#isDisputed = edits.length > 0 && edits.at(-1) !== values.at(-1);
-                this.#copier.isDue = defaults.length > 0 && (edits.at(-1) ?? defaults.at(-1)) !== values.at(-1);
-                if (this.#copier.isDue) address.host.tell("uncopied");
-                this.publish(this.#values.at(-1));
-                this.markLoaded();
-            },
-            (error) => this.markFailed(error),
-        );
+        address.watch("register", (notes) => (this.#defaults = notes), fail, {
+            stream: DELETED,
+            path: [this.#nameOfDefaults],
+        });
+        address.watch("register", (values) => this.#receive(values), fail);
     }
 
     get value() {
-        this.#reads.current.note("isEmpty", this.#values.length === 0 || this.#isPlaceholder);
-        return this.#values.at(-1);
-    }
-
-    get #repeatCount() {
-        return this.#values.filter((value) => isSame(value, this.#values.at(-1))).length;
+        this.#read = { bytes: this.#bytes };
+        return this.current;
     }
 
     /** All values that were written concurrently. The last one is `value`. */
     get values() {
+        this.#read = { bytes: this.#bytes };
         return this.#values;
+    }
+
+    /** @param {(value: Item | undefined) => void} watcher */
+    watch(watcher) {
+        checkArgument(typeof watcher === "function", "watch() takes a function");
+        return super.watch((value) => ((this.#read = { bytes: this.#bytes }), watcher(value)));
     }
 
     /** @param {Item} value */
     async set(value) {
-        const isDefault = this.#reads.current.get("isEmpty");
-        this.#reads.current.clear();
-        await this.#write(encodeValue(value), isDefault);
-    }
-
-    /** @type {(lost: Value, isGuess: boolean) => Promise<void>} */
-    async #reportLoss(lost, isGuess) {
-        const [address, { stream, path }] = [this.#address, this.#placeOfDefaults];
-        if (isFirstIncrement(encodeValue(lost))) return address.reportLoss(lost);
-        if (!isGuess || isBlank(lost)) return address.reportLoss(lost, isGuess);
-        const makers = { ...address.describe("counter"), stream, path: [path[0] + digestOf(encodeValue(lost))] };
-        address.reportLoss(lost, (await address.host.readOnce(makers).catch(() => 0)) > 1);
-    }
-
-    /** Writes the winner again for native nodes, which show the latest write. */
-    async #copy() {
-        if (!this.#copier.isDue || this.#writeCount > 0) return;
-        mergeContext(this.#address.host).copyCount++;
-        await this.#write(encodeValue(this.#values.at(-1)), !this.#isDisputed);
-    }
-
-    /** @type {(bytes: Uint8Array | null, isDefault?: boolean) => Promise<void>} */
-    async #write(bytes, isDefault) {
-        const { stream, path } = this.#placeOfDefaults;
-        // A peer that has yet to see that write needs a stale note to report what it has replaced.
-        const clears = !bytes && this.#values.length > 0 && mergeContext(this.#address.host).report;
-        const noted = clears ? CLEARED : isDefault ? bytes : this.#notes.stale > 0 && bytes && FLAG;
-        const note = noted ? [stream, path, "write", noted] : [stream, [], "clear", path[0]];
-        const mayHaveNote = this.#isCleared || this.#defaults.length > 0;
-        if (clears) this.#isCleared = true;
-        /** @type {unknown[][]} */
-        const notes = isDefault || clears || mayHaveNote ? [note] : [];
-        // A default that several devices have made is no user's input.
-        if (isDefault && bytes && this.#values.length === 0)
-            notes.push([stream, [path[0] + digestOf(bytes)], "add", 1]);
-        const write = this.#address.edit([[[], "write", bytes]], notes);
-        this.#writeCount++;
-        await write.finally(() => this.#writeCount--);
+        await this.#write(encodeValue(value));
     }
 
     async clear() {
-        await this.#write(null, false);
+        await this.#write(undefined);
+    }
+
+    /** @param {Uint8Array[]} values */
+    #receive(values) {
+        this.#address.deletions.note(this.#address, this.#values);
+        const defaults = values.filter((bytes) => this.#defaults.some((other) => areEqual(bytes, other)));
+        const blankness = (/** @type {Uint8Array} */ bytes) => Number(isBlank(decodeValue(bytes)));
+        defaults.reverse().sort((first, second) => blankness(second) - blankness(first));
+        const ranked = [...defaults, ...values.filter((bytes) => !defaults.includes(bytes))];
+        [this.#bytes, this.#values] = [ranked.at(-1), ranked.map(decodeValue)];
+        this.publish(this.#values.at(-1));
+        this.markLoaded();
+    }
+
+    /** @param {Uint8Array | undefined} bytes */
+    #write(bytes) {
+        const read = this.#read;
+        this.#read = undefined;
+        return this.inOrder(() => {
+            const seen = (this.#pending ?? read ?? { bytes: this.#bytes }).bytes;
+            const basis = {
+                bytes,
+                seen,
+                isRelative: bytes && isRelative(seen && decodeValue(seen), decodeValue(bytes)),
+            };
+            const notes = this.#defaults.length > 0 ? [[DELETED, [], "clear", this.#nameOfDefaults]] : [];
+            return this.#expect(bytes, this.#address.edit([[[], "write", bytes, basis]], notes));
+        });
+    }
+
+    /** @type {(bytes: Uint8Array | undefined, write: Promise<void>) => Promise<void>} */
+    #expect(bytes, write) {
+        const pending = (this.#pending = { bytes });
+        const finish = () => void (this.#pending === pending && ([this.#pending, this.#read] = [undefined, undefined]));
+        write.then(finish, finish);
+        return write;
     }
 }
 

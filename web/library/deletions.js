@@ -1,8 +1,8 @@
 // The core deletes of a map key only what it has seen, so a concurrent edit of a CRDT under that key would remain as a
 // fragment. A deletion therefore leaves a notice. A node that receives it removes what is left of the content that it
 // had, and reports that. What it had not seen belongs to a new value under the same key, and stays.
-import { DELETED } from "./generations.js";
 import { randomBytes } from "./keys.js";
+import { DELETED } from "./layout.js";
 import { Recent } from "./recent.js";
 import { fromUTF8, toHex } from "./values.js";
 
@@ -15,7 +15,7 @@ import { fromUTF8, toHex } from "./values.js";
 
 /** Precedes the key of a notice in a second key, which the next write of a value under the deleted key clears. */
 const VACANT = "vacant";
-/** Precedes the names of a map in the key under which its notes are, so that native nodes do not list them. */
+/** Precedes the names of a map in the key under which earlier libraries have kept its notes. */
 export const NOTES = "notes";
 
 export class Deletions {
@@ -103,12 +103,12 @@ export class Deletions {
         for (const [key, id] of notices) {
             // The CRDTs get their new values in the same task.
             if (former && former.get(key) !== id && !this.#own.has(id) && this.#occupied.has(key))
-                queueMicrotask(() => this.#complete(key, notices.has(VACANT + key)));
+                queueMicrotask(() => this.#complete(key, id, notices.has(VACANT + key)));
         }
     }
 
-    /** @type {(key: string, isVacant: boolean) => void} */
-    #complete(key, isVacant) {
+    /** @type {(key: string, id: string, isVacant: boolean) => void} */
+    #complete(key, id, isVacant) {
         const remnants = [...this.#members]
             .filter(([{ names }]) => keysAbove(names).includes(key))
             .map(([address, { remnant, isSequence }]) => ({
@@ -120,9 +120,9 @@ export class Deletions {
         if (!remnants.some(({ hasShrunk }) => hasShrunk)) return;
         for (const { address, isCertain, lost, remove } of remnants) {
             if (isCertain && lost !== undefined) {
+                address.reportLoss(lost, id + address.kind);
                 // A reader cannot remove it, and waits for a writer who does.
                 remove().catch(() => {});
-                address.reportLoss(lost);
             }
             // An edit of a map, or of what was in it, would make a fragment. Any other makes a whole value.
             if (address.kind !== "map" && JSON.stringify(address.names) === key) continue;

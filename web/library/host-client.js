@@ -40,12 +40,17 @@ export class HostClient {
     #writes = new Set();
     /** @type {Set<Promise<unknown>>} */
     #remoteWrites = new Set();
+    /** @type {Set<Promise<unknown>>} */
+    #repairs = new Set();
     /**
      * Why calls fail, once the host has stopped.
      * @type {MeshError | undefined}
      */
     #ending;
     #isLeaving = false;
+    /** The id of the node, once it is ready. */
+    id = "";
+    isReader = false;
 
     /** @param {Port} port */
     constructor(port) {
@@ -60,6 +65,12 @@ export class HostClient {
     /** Whether the room has begun to close. */
     get isLeaving() {
         return this.#isLeaving;
+    }
+
+    /** Throws if no write can succeed. */
+    checkWritable() {
+        if (this.#ending) throw this.#ending;
+        if (this.isReader) throw new MeshError("forbidden", "this link may only read");
     }
 
     /**
@@ -166,23 +177,6 @@ export class HostClient {
     }
 
     /**
-     * Returns the present value of a CRDT.
-     * @param {object} address The arguments of the call `channel.watch`.
-     * @returns {Promise<any>}
-     */
-    async readOnce(address) {
-        let [watch, value] = [0, undefined];
-        await Promise.all([
-            this.watch(
-                (call) => ["call", (watch = call), "channel.watch", address],
-                (reported) => (value ??= reported),
-            ),
-            this.call("unwatch", { watch }),
-        ]).finally(() => this.#watches.delete(watch));
-        return value;
-    }
-
-    /**
      * Makes `stop` wait for a write.
      * @param {Promise<unknown>} write
      * @returns {Promise<void>}
@@ -202,22 +196,35 @@ export class HostClient {
         write.then(finish, finish);
     }
 
+    /**
+     * Makes `settle` wait for writes that the library makes by itself. A reader cannot, and leaves them to a writer.
+     * @param {Promise<unknown>} repair
+     */
+    trackRepair(repair) {
+        const tracked = this.track(repair).catch(() => {});
+        this.#repairs.add(tracked);
+    }
+
+    /** Waits for the repairs that have begun since the last call, and returns whether there were any. */
+    async settle() {
+        const hasRepairs = this.#repairs.size > 0;
+        for (const repair of this.#repairs) await repair;
+        this.#repairs.clear();
+        await this.finishWrites();
+        return hasRepairs;
+    }
+
     /** Resolves once the writes that have begun have succeeded or failed. */
     async finishWrites() {
         await Promise.allSettled(this.#writes);
     }
 
-    /**
-     * Stops once peers have confirmed what was sent, and fails if one has not.
-     * @param {() => Promise<void>} [finish] Runs in between.
-     */
-    async leave(finish) {
+    /** Stops once peers have confirmed what was sent, and fails if one has not. */
+    async leave() {
         this.#beginLeaving();
         await Promise.allSettled([...this.#writes, ...this.#remoteWrites]);
         if (this.#ending) return;
-        await this.call("flush", {})
-            .then(finish)
-            .finally(() => this.stop());
+        await this.call("flush", {}).finally(() => this.stop());
     }
 
     #beginLeaving() {

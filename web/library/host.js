@@ -33,9 +33,6 @@ import { concatenate, toHex, toUTF8 } from "./values.js";
  * @property {typeof WebSocket} WebSocket
  */
 
-/** What the core does only on request, so that the recordings of earlier libraries replay. */
-const BEHAVIOURS = { keepsDeletions: true, extended: true };
-
 /**
  * Drives the core, in a worker or in Node.js: it performs the outputs that concern timers, storage, cryptography, hubs
  * and data channels, and passes the others to the page. Its last item to the page is always `stopped`.
@@ -126,7 +123,7 @@ export class Host {
                 if (data instanceof Uint8Array) this.#enqueue(["local.received", data]);
             };
         }
-        const data = { stored, others: profile?.others.splice(0) ?? [], import: imported, ...BEHAVIOURS };
+        const data = { stored, others: profile?.others.splice(0) ?? [], import: imported, extended: true };
         this.#enqueue([
             "start",
             { link, secretKey: secret.publicKey, key, seed: randomBytes(8), about, media, record, signalling, ...data },

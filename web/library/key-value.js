@@ -1,51 +1,10 @@
-import { mergeContext } from "./conflicts.js";
-import { Copies } from "./copies.js";
-import { checkArgument, MeshError } from "./errors.js";
-import {
-    DELETED,
-    escaped,
-    ID,
-    isGeneration,
-    presentedKey,
-    presentedValue,
-    storedKey,
-    withoutGenerations,
-} from "./generations.js";
-import { Guess, isMark, newStamp, parseKey, rankOf, stampOf } from "./guesses.js";
-import { losingValues } from "./losses.js";
-import { Reads } from "./recent.js";
-import { repeatedID } from "./repeated-ids.js";
-import { Resolver } from "./resolver.js";
-import { storedWrites } from "./stored-writes.js";
-import { areEqual, checkName, decodeValue, encodeValue, isPlainObject, toUTF8 } from "./values.js";
+import { heldCopyOf, MapDocument } from "./document.js";
+import { checkArgument } from "./errors.js";
+import { isTopKey, unescaped } from "./layout.js";
+import { checkName, isContainer, isPlainObject } from "./values.js";
 import { changeTogether, Watchable } from "./watchable.js";
 
 /** @typedef {import("./values.js").Value} Value */
-
-/**
- * A key and its bytes, or `null` to delete it.
- * @typedef {[string, Uint8Array | null]} Assignment
- */
-
-/** @typedef {import("./stored-writes.js").Write} Write */
-
-/**
- * Where the keys are stored, and what is known there of concurrent writes.
- * @typedef {object} Backing
- * @property {import("./host-client.js").HostClient} host
- * @property {string} [channelName]
- * @property {string} scope See `Copier`.
- * @property {boolean} [hasEnded] Whether another writer has deleted it.
- * @property {string[]} names
- * @property {number} keyLimit In bytes.
- * @property {number} valueLimit Likewise.
- * @property {(key: string) => Promise<Uint8Array[]>} rivalsOf The values that the present one has replaced unseen.
- * @property {() => void} [noteNativeSync]
- * @property {boolean} isCausal Whether a write replaces only what its node has seen.
- * @property {(key: string, bytes: Uint8Array) => Promise<boolean>} hasLost Whether the peer that has replaced these
- *     bytes had not seen them.
- * @property {() => Promise<unknown>} [arrival] Waits for the rest of a write whose keys arrive one by one.
- */
 
 /**
  * Each report to watchers copies all entries. Once this many were copied without a pause, which takes about a frame,
@@ -54,86 +13,56 @@ import { changeTogether, Watchable } from "./watchable.js";
 const REPORT_BUDGET = 50_000;
 
 /**
- * Values by key, of which the latest write wins. Own writes show at once, and are undone if they fail.
+ * Values by key. Own writes show at once, and are undone if they fail.
  * @template [Item=Value]
  * @extends {Watchable<Readonly<Record<string, Item>>>}
  */
 export class KeyValue extends Watchable {
-    /** @type {Map<string, Uint8Array>} */
-    #confirmed = new Map();
+    #reader;
     /**
-     * By key: the writes that are on their way, oldest first.
-     * @type {Map<string, Set<Assignment>>}
+     * By key: the writes that wait for the stored values.
+     * @type {Map<string, { value: Item | undefined }>}
      */
-    #pending = new Map();
-    /** @type {Map<string, Assignment>} */
-    #lastPending = new Map();
-    /** @type {Map<string, { bytes: Uint8Array, value: Item }>} */
-    #shown = new Map();
-    /** @type {Readonly<Record<string, Item>> | undefined} */
-    #snapshot;
-    /** @type {((key: string, value: Item | undefined) => void)[]} */
-    #followers = [];
+    #previews = new Map();
     #reportCost = 0;
     #isUnreported = false;
-    /** Whether a call has waited for the stored values. Until they are loaded, every later write then waits too. */
-    #hasWaited = false;
-    /**
-     * The writes that wait for the stored values, and meanwhile show under the keys that they name.
-     * @type {Assignment[][]}
-     */
-    #previews = [];
-    #resolver = new Resolver();
-    /**
-     * The keys that the program has just read, and whether they had a value.
-     * @type {Reads<string, boolean>}
-     */
-    #reads = new Reads();
-    /**
-     * The keys whose confirmed value is a peer's, and is hidden by a write that is on its way.
-     * @type {Set<string>}
-     */
-    #unseen = new Set();
-    /** @type {Promise<void> | undefined} */
-    #lastWrite;
-    #backing;
-    #copies;
-    #getStored = (/** @type {string} */ key) => this.#shown.get(key)?.value;
-    #write;
 
     /**
-     * @param {(assignments: Assignment[]) => Promise<unknown>} write
+     * @param {(writes: import("./entries.js").Write[]) => Promise<unknown>} store
      * @param {import("./host-client.js").HostClient} [host] Needed if calls can precede the loading.
-     * @param {Backing} [backing]
      */
-    constructor(write, host, backing) {
+    constructor(store, host) {
         super({}, host);
-        this.#backing = backing;
-        this.#write = write;
-        /** @param {import("./guesses.js").Entry} entry */
-        const lose = (entry) => queueMicrotask(() => this.#emitLosses([{ entry, depth: Infinity }]));
-        this.#copies = backing && new Copies(this.#resolver, backing, (writes) => this.#applyNow(writes), lose);
+        /** @readonly */
+        this.document = new MapDocument(store, () => this.#report());
+        this.#reader = this.document.addReader(false, true);
     }
 
     /** @returns {Readonly<Record<string, Item>>} */
     get value() {
-        const entry = (/** @type {string} */ key) => [key, this.#get(key)];
-        return (this.#snapshot ??= Object.fromEntries(this.#valueKeys().map(entry)));
+        if (this.isLoaded) this.#reader.note([], false);
+        return this.current;
     }
 
     /**
-     * @param {string} key
+     * @protected
+     * @returns {Readonly<Record<string, Item>>}
+     */
+    get current() {
+        const values = this.#reader.peek([])?.value;
+        if (this.#previews.size === 0) return values;
+        const previews = Array.from(this.#previews, ([key, { value }]) => [key, value]);
+        const all = Object.entries({ ...values, ...Object.fromEntries(previews) });
+        return Object.fromEntries(all.filter(([, value]) => value !== undefined));
+    }
+
+    /**
+     * @param {string} key A path such as `users/ada/age` names a field of an object of `observe` or `chain`.
      * @returns {Item | undefined}
      */
     get(key) {
-        const value = this.#get(key);
-        this.#reads.current.note(key, value !== undefined);
-        return value;
-    }
-
-    /** @param {string} key */
-    #get(key) {
-        return typeof key === "string" ? presentedValue(this.#getStored(storedKey(key, this.#getStored))) : undefined;
+        if (typeof key !== "string") return undefined;
+        return this.#previews.has(key) ? this.#previews.get(key)?.value : this.#reader.read(this.#pathOf(key))?.value;
     }
 
     /** @param {string} key */
@@ -142,27 +71,22 @@ export class KeyValue extends Watchable {
     }
 
     keys() {
-        return this.#valueKeys();
-    }
-
-    #valueKeys() {
-        return [...this.#shown.keys()].flatMap((key) => presentedKey(key, this.#getStored) ?? []).sort();
+        return Object.keys(this.current).sort();
     }
 
     /**
-     * Right after `get` or `has` has found the key absent, the value is a default, which replaces nothing at peers.
+     * An object or an array is a single value, unless `observe`, `chain`, a hook or `initialize` has stored it.
      * @param {string} key
      * @param {Item} value
      */
     async set(key, value) {
-        checkName(key, "a key");
-        await this.#apply([[key, encodeValue(value)]]);
+        checkArgument(value !== undefined, "undefined is not a value; use null");
+        await this.#write([[key, value]]);
     }
 
     /** @param {string} key */
     async delete(key) {
-        checkName(key, "a key");
-        await this.#apply([[key, null]]);
+        await this.#write([[key, undefined]]);
     }
 
     /**
@@ -171,55 +95,41 @@ export class KeyValue extends Watchable {
      */
     async assign(values) {
         checkArgument(isPlainObject(values), "assign() takes an object");
-        await this.#apply(/** @type {Assignment[]} */ (toWrites(values)));
+        await this.#write(Object.entries(values));
     }
 
     /**
-     * Like `assign`, with stored keys that `make` computes from those that all earlier calls have left.
-     * @param {() => Record<string, Value>} make
+     * Gives keys their first values. Each appears once, however many devices do this, and never replaces another value
+     * or returns after its deletion. For a reader it does nothing.
+     * @param {Record<string, Item>} values
      */
-    async assignInOrder(make) {
-        await this.readInOrder(() => this.#applyNow(toWrites(make())));
+    async initialize(values) {
+        checkArgument(isPlainObject(values), "initialize() takes an object");
+        Object.keys(values).forEach(checkKey);
+        const copy = heldCopyOf(values);
+        await this.inTurn(() => this.document.initialize(copy)).catch((error) => {
+            if (error.code !== "forbidden") throw error;
+        });
     }
 
     /**
-     * Runs `read` on the stored values with all earlier writes, and without any later one.
-     * @template Result
-     * @param {() => Result | Promise<Result>} read
-     */
-    readInOrder(read) {
-        this.#hasWaited = true;
-        return this.#inTurn(read);
-    }
-
-    /**
-     * Like `set`, for a value that was made of `initial` if the key is absent.
-     * @param {string} key
-     * @param {Item} value
-     * @param {Item} initial
+     * Like `set`, but stores containers. If the key is absent, the value was made of `initial`.
+     * @type {(key: string, value: Item, initial: Value) => Promise<void>}
      */
     async setFrom(key, value, initial) {
-        checkName(key, "a key");
-        this.get(key);
-        await this.#apply([[key, encodeValue(value)]], isStorable(initial) ? initial : null);
+        checkKey(key);
+        checkArgument(value !== undefined, "undefined is not a value; use null");
+        const origin = isContainer(value) && isContainer(initial) ? initial : undefined;
+        await this.document.write(this.#reader, [[this.#pathOf(key), heldCopyOf(value), origin]]);
     }
 
     /**
-     * Returns the stamps of the guessed objects at a stored key, and the leading one if it has nothing else.
-     * @param {string} key
-     * @returns {{ objects: string[], guessed?: string, isPlaceholder?: boolean }}
+     * Runs `action` on the stored values with all earlier writes, and without any later one.
+     * @template Result
+     * @param {() => Result | Promise<Result>} action
      */
-    guessesAt(key) {
-        return this.#resolver.slots.get(key) ?? { objects: [] };
-    }
-
-    /**
-     * Calls `follower` for each stored key now, and for each changed key before any watcher.
-     * @param {(key: string, value: Item | undefined) => void} follower
-     */
-    followKeys(follower) {
-        this.#followers.push(follower);
-        for (const [key, { value }] of this.#shown) follower(key, value);
+    inTurn(action) {
+        return this.inOrder(() => changeTogether(action));
     }
 
     /**
@@ -229,85 +139,31 @@ export class KeyValue extends Watchable {
      * @returns {() => void} A function that stops it.
      */
     watch(keyOrWatcher, watcher) {
-        if (typeof keyOrWatcher !== "string") return super.watch(keyOrWatcher);
-        checkArgument(typeof watcher === "function", "watch() takes a function");
+        const listener = typeof keyOrWatcher === "string" ? watcher : keyOrWatcher;
+        checkArgument(typeof listener === "function", "watch() takes a function");
         /** @type {Value} */
         let last = Symbol("not yet reported");
         return super.watch((values) => {
-            const value = Object.hasOwn(values, keyOrWatcher) ? values[keyOrWatcher] : undefined;
-            if (value !== last) watcher((last = value));
+            if (typeof keyOrWatcher !== "string") return (this.#reader.note([], false), keyOrWatcher(values));
+            const value = this.get(keyOrWatcher);
+            if (value !== last) watcher?.((last = value));
         });
     }
 
     /**
-     * @protected
-     * @param {Assignment[]} assignments
-     * @param {boolean} isComplete Whether other keys are absent.
-     * @param {boolean} [isChanged] Whether to tell the watchers even if no value differs.
+     * Like `watch`, for code that reads by itself.
+     * @param {() => void} listener
      */
-    confirm(assignments, isComplete, isChanged = false) {
-        const keys = (isComplete ? [...this.#confirmed.keys()] : []).concat(assignments.map(([key]) => key));
-        if (this.#context?.report) for (const assignment of assignments) this.#checkOverwrite(assignment);
-        if (isComplete) this.#confirmed.clear();
-        for (const [key, bytes] of assignments) {
-            if (bytes) this.#confirmed.set(key, bytes);
-            else this.#confirmed.delete(key);
-        }
-        this.#reportLosses(this.#show(keys, isChanged));
-        this.#copies?.review();
-    }
-
-    get #context() {
-        return this.#backing && mergeContext(this.#backing.host);
-    }
-
-    /** @param {Assignment} assignment One that is about to be confirmed. */
-    async #checkOverwrite([key, bytes]) {
-        const old = this.#confirmed.get(key);
-        /** @param {Uint8Array | null | undefined} other */
-        const equals = (other) => (other && bytes ? areEqual(other, bytes) : !other && !bytes);
-        if (equals(old) || !this.isLoaded) return;
-        const [entry, pending] = [parseKey(key), [...(this.#pending.get(key) ?? [])]];
-        const [isOwn, wasUnseen] = [pending.some(([, own]) => equals(own)), this.#unseen.delete(key)];
-        if (pending.length > 0 && !isOwn) this.#unseen.add(key);
-        if (!old || !["value", "edit"].includes(entry.kind)) return;
-        const slot = () => this.#resolver.slots.get(key) ?? { entries: [], plain: undefined };
-        const rank = rankOf(slot().entries, old);
-        if (!(isOwn ? wasUnseen : await this.#backing?.hasLost(key, old))) return;
-        // A value that a copy has replaced is restored.
-        const { entries, plain } = slot();
-        if (plain && (areEqual(plain.bytes, old) || (!isOwn && rankOf(entries, plain.bytes) < rank))) return;
-        // Against anything but an assigned object, `{}` is a value of its own.
-        const kind = rank === 0 ? "guess" : bytes && !isMark(bytes) ? "edit" : entry.kind;
-        this.#emitLosses([{ entry: { ...entry, bytes: old, kind }, depth: Infinity }]);
-    }
-
-    /** @param {import("./resolver.js").Loss[]} losses */
-    async #reportLosses(losses) {
-        if (losses.length === 0 || !this.#context?.report) return;
-        await this.#backing?.arrival?.();
-        // A peer that had seen a value has removed it by now.
-        const { entries } = this.#resolver;
-        const stays = (/** @type {import("./guesses.js").Entry} */ entry, witness = entry.claim ?? entry) =>
-            entries.get(witness.stored) === witness || (!entry.claim && entry.isOverwrittenHere);
-        this.#emitLosses(losses.filter(({ entry }) => entry.fate === "lost" && stays(entry)));
-    }
-
-    /** @param {import("./resolver.js").Loss[]} losses */
-    #emitLosses(losses) {
-        if (!this.#backing) return;
-        const { channelName: channel, names } = this.#backing;
-        for (const [key, { lost, isDefault }] of losingValues(losses))
-            this.#context?.report?.({ channel, path: [...names, key], lost, isDefault });
+    subscribe(listener) {
+        return super.watch(() => listener());
     }
 
     /**
-     * Whether a key's deletion is on its way to the core.
      * @protected
      * @param {string} key
      */
     isBeingDeleted(key) {
-        return [...(this.#pending.get(key) ?? [])].some(([, bytes]) => !bytes);
+        return this.#previews.has(key) ? !this.has(key) : this.document.entries.isBeingDeleted(key);
     }
 
     /**
@@ -316,174 +172,16 @@ export class KeyValue extends Watchable {
      * @param {Promise<unknown>} deletion
      */
     clearDuring(deletion) {
-        if (this.isLoaded) {
-            const all = [...new Set([...this.#resolver.entries.keys(), ...this.keys()])].map(
-                (key) => /** @type {Assignment} */ ([key, null]),
-            );
-            // The caller of the deletion gets its error.
-            this.#showDuring(deletion, all).catch(() => {});
-        } else {
-            const keys = [...this.#pending.keys()];
-            this.#pending.clear();
-            this.#lastPending.clear();
-            this.#show(keys);
-            this.catchUp();
-        }
-    }
-
-    /**
-     * @param {Assignment[]} assignments
-     * @param {Value} [initial] The default that the values were made of.
-     */
-    #apply(assignments, initial) {
-        const reads = assignments.map(([key]) => this.#reads.current.get(key));
-        for (const [key] of assignments) this.#reads.current.delete(key);
-        const isGuess = reads.includes(false);
-        /** @type {(assignment: Assignment, index: number) => Write[]} */
-        const writesFor = ([key, bytes], index) => {
-            const stored = storedKey(key, this.#getStored);
-            const old = this.#shown.get(stored)?.bytes;
-            // Saving what was just read is no edit, and must not undo a peer's.
-            if (reads[index] && old && bytes && areEqual(old, bytes)) return [];
-            const isDefault = old ? reads[index] && this.guessesAt(stored).isPlaceholder : isGuess;
-            if (!isDefault || !bytes) return this.#toStored([key, bytes]);
-            const [base, edited] = initial === undefined ? [decodeValue(bytes)] : [initial, decodeValue(bytes)];
-            return this.#toStored([key, bytes], new Guess(base, newStamp(base), edited));
-        };
-        const apply = () => this.#applyNow(assignments.flatMap(writesFor));
-        if (this.isLoaded) return apply();
-        if (this.#hasWaited) return this.#inTurn(apply);
-        this.#previews.push(assignments);
-        return this.#showDuring(this.#inTurn(apply), assignments);
-    }
-
-    /**
-     * @template Result
-     * @param {() => Result | Promise<Result>} action
-     */
-    #inTurn(action) {
-        return this.inOrder(() =>
-            changeTogether(() => {
-                for (const assignments of this.#previews.splice(0)) this.#settleAll(assignments);
-                return action();
-            }),
-        );
-    }
-
-    /**
-     * @param {Assignment} assignment
-     * @param {Guess} [guess]
-     */
-    #toStored([key, bytes], guess) {
-        /** @type {Write[]} */
-        const result = [];
-        /** @type {(id: string, generation: string) => void} */
-        const recreate = (id, generation) => void result.push([id, encodeValue(generation)]);
-        const stored = storedKey(key, this.#getStored, bytes ? recreate : undefined);
-        result.push([stored, guess ?? bytes]);
-        // The fields of an object stay, although their generation is known only from its guess.
-        const slot = this.#resolver.slots.get(stored);
-        if (slot?.guessed && slot.generation) recreate(`${stored}/${ID}`, slot.generation);
-        // The CRDTs under a key have no generation.
-        if (!bytes && stored !== key) result.push([key, null]);
-        const value = bytes?.[0] === "{".charCodeAt(0) ? decodeValue(bytes) : undefined;
-        for (const name of isPlainObject(value) ? Object.keys(value) : []) {
-            const deletion = `${DELETED}/${storedKey(`${key}/${escaped(name)}`, this.#getStored)}`;
-            if (isGeneration(this.#getStored(deletion))) result.push([deletion, null]);
-        }
-        return result;
-    }
-
-    /** @param {Write[]} writes */
-    async #applyNow(writes) {
-        const isPlain = this.#context?.native.has(this.#backing?.scope ?? "") ?? false;
-        const writer = this.#context?.report && stampOf(toUTF8(this.#context.id));
-        const assignments = storedWrites(this.#resolver, writes, this.#backing ?? {}, isPlain, writer);
-        for (const [key] of assignments) {
-            const entry = this.#resolver.entries.get(key);
-            if (entry) entry.isOverwrittenHere = true;
-        }
-        // An edit that had lost before it arrived ends with this write, which its author will take for a merge.
-        const ending = writes
-            .flatMap(([key]) => this.#resolver.slots.get(key)?.entries ?? [])
-            .filter(({ kind, fate, wasShown }) => kind === "edit" && fate === "lost" && !wasShown)
-            .map((entry) => ({ entry, depth: Infinity }));
-        for (const { entry } of ending) entry.wasShown = true;
-        if (ending.length > 0) queueMicrotask(() => this.#emitLosses(ending));
-        // A write that changes nothing relies on the earlier ones.
-        if (assignments.length === 0) return this.#pending.size > 0 ? this.#lastWrite : undefined;
-        await (this.#lastWrite = changeTogether(() => this.#showDuring(this.#write(assignments), assignments)));
-    }
-
-    /**
-     * @param {Promise<unknown>} write
-     * @param {Assignment[]} assignments
-     */
-    async #showDuring(write, assignments) {
-        for (const assignment of assignments) {
-            const [key] = assignment;
-            this.#pending.set(key, (this.#pending.get(key) ?? new Set()).add(assignment));
-            this.#lastPending.set(key, assignment);
-        }
-        this.#show(assignments.map(([key]) => key));
-        try {
-            await write;
-        } finally {
-            this.#settleAll(assignments);
-        }
-    }
-
-    /** @param {Assignment[]} assignments */
-    #settleAll(assignments) {
-        for (const assignment of assignments) this.#settle(assignment);
-        this.#reportLosses(this.#show(assignments.map(([key]) => key)));
-    }
-
-    /** @param {Assignment} assignment */
-    #settle(assignment) {
-        const [key] = assignment;
-        const writes = this.#pending.get(key);
-        if (!writes?.delete(assignment) || this.#lastPending.get(key) !== assignment) return;
-        const last = [...writes].pop();
-        if (last) return void this.#lastPending.set(key, last);
-        this.#pending.delete(key);
-        this.#lastPending.delete(key);
-        this.#unseen.delete(key);
-    }
-
-    /**
-     * An unchanged value keeps its identity, so that watchers and React can compare by reference.
-     * @param {string[]} keys Those that may have changed.
-     */
-    #show(keys, isChanged = false) {
-        for (const key of keys) {
-            const [, bytes] = this.#lastPending.get(key) ?? [key, this.#confirmed.get(key)];
-            this.#resolver.store(key, bytes);
-        }
-        const losses = this.#resolver.resolve((key, bytes) => {
-            const old = this.#shown.get(key)?.bytes;
-            if (old && bytes ? old === bytes || areEqual(old, bytes) : !old && !bytes) return;
-            if (bytes) this.#shown.set(key, { bytes, value: decodeValue(bytes) });
-            else this.#shown.delete(key);
-            for (const follower of this.#followers) follower(key, this.#getStored(key));
-            this.#checkIDs(key);
-            isChanged = true;
-        });
-        if (isChanged) this.#snapshot = undefined;
-        if (isChanged && this.isWatched) this.#report();
-        return losses;
-    }
-
-    /** @param {string} key */
-    #checkIDs(key) {
-        const slot = this.#resolver.slots.get(key);
-        const id = slot && repeatedID(slot);
-        if (!id) return;
-        const message = `devices have given the id ${id} to two items of ${withoutGenerations(key)}; change one of them`;
-        queueMicrotask(() => this.#backing?.host.report(new MeshError("repeated-id", message)));
+        const { entries } = this.document;
+        const all = [...new Set([...entries.keys(), ...this.keys()])].map((key) => ({ key, seen: entries.get(key) }));
+        this.#previews.clear();
+        // The caller of the deletion gets its error.
+        if (this.isLoaded) entries.showDuring(deletion, all).catch(() => {});
+        else this.catchUp();
     }
 
     #report() {
+        if (!this.isWatched) return;
         if (this.#reportCost === 0) {
             queueMicrotask(() => {
                 this.#reportCost = 0;
@@ -492,27 +190,36 @@ export class KeyValue extends Watchable {
         }
         this.#isUnreported = this.#reportCost > REPORT_BUDGET;
         if (this.#isUnreported) return;
-        this.#reportCost += this.#shown.size + 1;
-        this.publish(this.value);
+        this.#reportCost += this.document.entries.size + 1;
+        this.publish(this.current);
+    }
+
+    /** @param {string} key */
+    #pathOf(key) {
+        const [first, ...names] = key.split("/");
+        const isField = names.length > 0 && !this.#reader.peek([key]) && this.document.tree.hasFields(first);
+        return isField ? [first, ...names.map(unescaped)] : [key];
+    }
+
+    /** @param {[string, Item | undefined][]} assignments */
+    #write(assignments) {
+        const copies = assignments.map(([key, value]) => (checkKey(key), { key, value: heldCopyOf(value) }));
+        if (!this.isLoaded) for (const copy of copies) this.#previews.set(copy.key, copy);
+        const forget = () =>
+            copies.forEach((copy) => this.#previews.get(copy.key) === copy && this.#previews.delete(copy.key));
+        return this.inTurn(() => {
+            forget();
+            return this.document.write(
+                this.#reader,
+                copies.map(({ key, value }) => [this.#pathOf(key), value]),
+                { isSingle: true },
+            );
+        }).finally(forget);
     }
 }
 
-/** @param {Value} value */
-function isStorable(value) {
-    try {
-        return Boolean(encodeValue(value));
-    } catch {
-        return false;
-    }
-}
-
-/**
- * @param {Record<string, Value>} values
- * @returns {Write[]}
- */
-function toWrites(values) {
-    return Object.entries(values).map(([key, value]) => {
-        checkName(key, "a key");
-        return [key, value === undefined ? null : value instanceof Guess ? value : encodeValue(value)];
-    });
+/** @param {string} key */
+function checkKey(key) {
+    checkName(key, "a key");
+    checkArgument(isTopKey(key), `the key "${key}" has a form that is reserved for the parts of objects and arrays`);
 }

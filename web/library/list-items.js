@@ -3,10 +3,9 @@
 // Invariant: an item is the element that was inserted for it, and only its deletion removes that element. So no edit
 // doubles an item or brings it back. An update or a move puts a pair of marks around the element, and a move a third
 // at the new place. The list shows each element once, as its marks say.
-import { MARK } from "./generations.js";
 import { randomBytes } from "./keys.js";
-import { addsUp, isSame } from "./merge.js";
-import { digestOf, encodeValue, fromHex, isPlainObject, toHex } from "./values.js";
+import { MARK } from "./legacy-keys.js";
+import { addsUp, digestOf, encodeValue, fromHex, isPlainObject, isSame, toHex } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 /** @typedef {import("./operations.js").Splice} Splice */
@@ -30,6 +29,12 @@ export function isItemMark(element) {
     return ["begin", "end", "place"].includes(element?.[MARK]);
 }
 
+/** @param {Value} element */
+function isOpening(element) {
+    if (element?.[MARK] !== "begin" || !element.seen) return false;
+    return isPlainObject(element.parts) && Object.values(element.parts).every(Array.isArray);
+}
+
 /**
  * Returns the items in the order in which they show.
  * @param {readonly Value[]} elements
@@ -48,7 +53,7 @@ export function rowsOf(elements) {
             rows.push(row);
         } else if (value[MARK] === "place") places.set(value.id, index);
         else if (value[MARK] === "end") open.delete(value.id);
-        else if (isPlainObject(value.parts) && Object.values(value.parts).every(Array.isArray) && value.seen) {
+        else if (isOpening(value)) {
             const pair = { opening: value, candidates: [] };
             open.set(value.id, pair);
             pairs.push(pair);
@@ -93,30 +98,25 @@ function applyParts(element, parts) {
 }
 
 /**
- * Returns the former values of the items with an update that has lost against another, or against a deletion.
- * @param {Row[]} before
- * @param {Row[]} after
+ * Returns each update that has lost against another or against a deletion, with the item as it has made it.
+ * @param {Row[]} rows
  * @param {readonly Value[]} elements
  */
-export function losingItems(before, after, elements) {
-    const present = new Set(elements.filter(isItemMark).map(({ id }) => id));
-    const rows = new Map(after.flatMap((row) => row.openings.map(({ id }) => [id, row])));
-    /** @type {(row: Row, opening: Opening) => boolean} */
-    function hasLost({ key, openings }, { id, parts }) {
-        const row = rows.get(id);
-        if (!present.has(id) || PLACE in parts || row?.key === key) return false;
-        if (!row) return true;
-        const shown = latestParts(openings);
-        return Object.entries(parts).some(([name, write]) => {
-            const rivals = row.openings.filter(({ seen }) => !(seen[write[1]] >= write[0]));
-            const others = rivals.flatMap((rival) => [rival.parts[name], rival.parts[WHOLE]]);
+export function losingUpdates(rows, elements) {
+    const owners = new Map(rows.flatMap((row) => row.openings.map((opening) => [opening, row])));
+    return elements.filter(isOpening).flatMap((/** @type {Opening} */ opening) => {
+        const [row, parts] = [owners.get(opening), Object.entries(opening.parts)];
+        const hasLost = parts.some(([name, write]) => {
+            const rivals = row?.openings.filter(({ seen }) => !(seen[write[1]] >= write[0]));
             /** @param {PartWrite} other */
             const differs = (other) => !isSame(other.slice(2), write.slice(2)) || addsUp(undefined, write[2]);
             const wins = (/** @type {PartWrite} */ other) => other && isLater(other, write) && differs(other);
-            return shown.get(name) === write && others.some(wins);
+            return (
+                name !== PLACE && (rivals?.some((rival) => [rival.parts[name], rival.parts[WHOLE]].some(wins)) ?? true)
+            );
         });
-    }
-    return before.filter((row) => row.openings.some((opening) => hasLost(row, opening))).map(({ value }) => value);
+        return hasLost ? { id: opening.id, lost: applyParts(row ? elements[row.index] : {}, new Map(parts)) } : [];
+    });
 }
 
 /**

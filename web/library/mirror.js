@@ -1,238 +1,121 @@
-import { field } from "./merge.js";
-import { identities } from "./tree.js";
-import { define, encodeValue, fromUTF8, isPlainObject } from "./values.js";
+import { define, isContainer, isSame } from "./values.js";
+import { origins } from "./version.js";
 
 /** @typedef {import("./values.js").Value} Value */
-
-/** @param {Value} value */
-export function isContainer(value) {
-    return Array.isArray(value) || isPlainObject(value);
-}
+/** @typedef {import("./version.js").Version} Version */
 
 /**
- * Calls `body` for each object and array in a value.
- * @param {Value} value
- * @param {string[]} path
- * @param {(object: object, path: string[]) => unknown} body
+ * A place in the map, and what the mirror has there.
+ * @typedef {object} Slot
+ * @property {string[]} path It has the ids of items.
+ * @property {Value} [value]
+ * @property {Version} [version]
+ * @property {string} [key]
+ * @property {string} [segment]
+ * @property {Map<string, Slot>} children For an array, in the order of its items.
  */
-export function visit(value, path, body) {
-    if (!isContainer(value)) return;
-    body(value, path);
-    for (const [name, inner] of Object.entries(value)) if (isContainer(inner)) visit(inner, [...path, name], body);
-}
 
-/** A mutable copy of a tree. It is updated in place, so that a reference to one of its objects stays valid. */
+/** A mutable copy of a map. It is updated in place, so that a reference to one of its objects stays valid. */
 export class Mirror {
-    /** @type {Record<string, Value>} */
-    root = {};
-    /** @type {WeakSet<object>} */
-    #dropped = new WeakSet();
+    /** @type {Slot} */
+    root = { path: [], value: {}, segment: "", children: new Map() };
     /**
-     * The objects that the current update has reached, with their new values.
-     * @type {Map<object, Value>}
+     * An object that was assigned twice has two, and one that was removed has none.
+     * @type {WeakMap<object, Set<Slot>>}
      */
-    #updated = new Map();
+    #slots = new WeakMap([[this.root.value, new Set([this.root])]]);
     /**
-     * The paths of each object, by their JSON; `undefined` until a write needs them.
-     * @type {WeakMap<object, Map<string, string[]>> | undefined}
+     * The objects that have left the map without this page's doing.
+     * @type {WeakSet<object>}
      */
-    #paths;
-    /**
-     * The identities of the objects in the fields of each object. One that was assigned twice has two.
-     * @type {WeakMap<object, Map<string, import("./tree.js").Identity | undefined>>}
-     */
-    #identities = new WeakMap();
+    dropped = new WeakSet();
 
-    /** @param {Record<string, Value>} tree */
-    update(tree) {
-        this.#merge(this.root, tree);
-        this.#updated.clear();
-        this.#paths = undefined;
+    /** @param {string[]} path */
+    at(path) {
+        /** @type {Slot | undefined} */
+        let slot = this.root;
+        for (const name of path) slot = slot?.children.get(name);
+        return slot?.value;
+    }
+
+    /** @param {object} target */
+    slotsOf(target) {
+        return [...(this.#slots.get(target) ?? [])];
     }
 
     /**
-     * Takes the paths from the objects of a stored value that is about to change. An update must follow.
-     * @param {string[]} path
-     * @returns {object[]} Those objects.
+     * @param {Slot} slot
+     * @param {Version | undefined} version
+     * @param {Value} [written] What this page has just put there, whose objects then are those of the mirror.
+     * @param {boolean} [isOwn]
      */
-    beginChange(path) {
-        /** @type {object[]} */
-        const objects = [];
-        visit(path.reduce(field, this.root), path, (object, at) => {
-            this.#paths?.get(object)?.delete(JSON.stringify(at));
-            objects.push(object);
+    update(slot, version, written, isOwn = false) {
+        const container = version?.opened;
+        const fits = container && isContainer(written) && Array.isArray(written) === container.isArray;
+        if (slot.version === version && (!fits || written === slot.value)) return;
+        const isKept = container?.segment === slot.segment && (isOwn || this.#slots.get(slot.value)?.size === 1);
+        const target = fits ? written : container && (isKept ? slot.value : container.isArray ? [] : {});
+        if (container?.segment !== slot.segment) this.#release(slot, isOwn);
+        else if (target !== slot.value) this.#unlink(slot, isOwn);
+        [slot.version, slot.key, slot.segment] = [version, version?.key, container?.segment];
+        slot.value = target ?? (isSame(written, version?.content) ? written : version?.copy());
+        if (!container) return;
+
+        this.#slots.set(target, (this.#slots.get(target) ?? new Set()).add(slot));
+        origins.set(target, container.key);
+        this.#updateChildren(slot, container, fits ? written : undefined, isOwn);
+    }
+
+    /**
+     * Follows this page's change of an array in place.
+     * @type {(slot: Slot, version: Version | undefined, items: Value[]) => void}
+     */
+    updateItems(slot, version, items) {
+        slot.version = version;
+        if (version?.opened) this.#updateChildren(slot, version.opened, items, true);
+    }
+
+    /** @type {(slot: Slot, container: NonNullable<Version["opened"]>, written: Value, isOwn: boolean) => void} */
+    #updateChildren(slot, { isArray, children }, written, isOwn) {
+        const [former, target] = [slot.children, slot.value];
+        const parts = !isArray || written?.length === children.size ? written : undefined;
+        const values = Array.from(children, ([name, child], index) => {
+            const inner = former.get(name) ?? { path: [...slot.path, name], children: new Map() };
+            const key = isArray ? index : name;
+            this.update(inner, child, parts && Object.hasOwn(parts, key) ? parts[key] : undefined, isOwn);
+            return /** @type {[string, Slot]} */ ([name, inner]);
         });
-        return objects;
-    }
-
-    /**
-     * A failed write is undone with new objects, so those that it has taken out of the tree must not be written.
-     * @param {object[]} objects
-     */
-    noteFailure(objects) {
-        for (const object of objects) this.#dropped.add(object);
-    }
-
-    /**
-     * Updates only one stored value.
-     * @param {string[]} path
-     * @param {Value} value
-     */
-    updateAt(path, value) {
-        const [parent, name] = [path.slice(0, -1).reduce(field, this.root), path[path.length - 1]];
-        if (value !== undefined) this.#index(this.#mergeField(parent, name, value, true), path);
-        this.#updated.clear();
-    }
-
-    /**
-     * Whether a stored value equals this one.
-     * @param {string[]} path
-     * @param {Value} value
-     */
-    has(path, value) {
-        const own = path.reduce(field, this.root);
-        if (own === undefined || value === undefined) return own === value;
-        const text = canonical(own);
-        return text !== undefined && text === canonical(value);
-    }
-
-    /**
-     * Whether an update has taken an object out of the tree.
-     * @param {object} target
-     */
-    wasDropped(target) {
-        return this.#dropped.has(target);
-    }
-
-    /**
-     * An object that was assigned twice has two paths, and one that was removed has none.
-     * @param {object} target
-     */
-    pathsTo(target) {
-        if (!this.#paths) {
-            this.#paths = new WeakMap();
-            this.#index(this.root, []);
+        for (const [name, inner] of former) if (!children.has(name)) this.#release(inner, isOwn);
+        slot.children = new Map(values);
+        if (isArray) target.length = 0;
+        else for (const name of Object.keys(target)) if (!children.has(name)) delete target[name];
+        for (const [name, { value }] of values) {
+            if (isArray) target.push(value);
+            else define(target, name, value);
         }
-        return [...(this.#paths.get(target)?.values() ?? [])];
     }
 
     /**
-     * Returns the value at a path, or the outermost array on the way, because that is stored as one value.
-     * @param {string[]} path
+     * Follows this page's write of one field, or of one item at its index.
+     * @type {(slot: Slot, name: string, version: Version | undefined, written: Value, index?: string) => void}
      */
-    storedValue(path) {
-        let [value, length] = /** @type {[Value, number]} */ ([this.root, 0]);
-        while (length < path.length && !Array.isArray(value)) value = field(value, path[length++]);
-        return { prefix: path.slice(0, length), value };
+    updateChild(slot, name, version, written, index = name) {
+        /** @type {Slot} */
+        const inner = slot.children.get(name) ?? { path: [...slot.path, name], children: new Map() };
+        this.update(inner, version, written, true);
+        if (version) (slot.children.set(name, inner), define(slot.value, index, inner.value));
+        else (slot.children.delete(name), delete slot.value[index]);
     }
 
-    /** @type {(value: Value, path: string[]) => void} */
-    #index(value, path) {
-        const paths = this.#paths;
-        visit(value, path, (object, at) =>
-            paths?.set(object, (paths.get(object) ?? new Map()).set(JSON.stringify(at), at)),
-        );
+    /** @type {(slot: Slot, isOwn: boolean) => void} */
+    #release(slot, isOwn) {
+        this.#unlink(slot, isOwn);
+        for (const inner of slot.children.values()) this.#release(inner, isOwn);
+        slot.children = new Map();
     }
 
-    /**
-     * `isOwn` says that the mirror's objects have just been written, and so take on their new identities.
-     * @type {(parent: object, name: string, value: Value, isOwn: boolean) => Value}
-     */
-    #mergeField(parent, name, value, isOwn) {
-        const known = this.#identities.get(parent) ?? new Map();
-        const [former, identity, old] = [known.get(name), identities.get(value), field(parent, name)];
-        if (former || identity) this.#identities.set(parent, known.set(name, identity));
-        // A guessed object is the one that it turns out to stand for.
-        const isAdopted = identity?.objects.includes(former?.guessed);
-        const isOther = !isOwn && former && former.generation !== identity?.generation && !isAdopted;
-        if (isOther) this.#drop(old);
-        return define(parent, name, this.#merge(isOther ? undefined : old, value, isOwn));
-    }
-
-    /** @type {(old: Value, value: Value, isOwn?: boolean) => Value} */
-    #merge(old, value, isOwn = false) {
-        if (this.#updated.has(old)) {
-            if (JSON.stringify(this.#updated.get(old)) === JSON.stringify(value)) return old;
-            return this.#merge(undefined, value);
-        }
-        const isAlike = isContainer(old) && isContainer(value) && Array.isArray(old) === Array.isArray(value);
-        if (!isAlike) this.#drop(old);
-        if (!isContainer(value)) return value;
-        const target = isAlike ? old : Array.isArray(value) ? [] : {};
-        this.#updated.set(target, value);
-        if (Array.isArray(value)) {
-            const [before, matches] = [target.splice(0), new Set()];
-            for (const [index, match] of matchElements(before, value).entries()) {
-                target.push(this.#merge(match, value[index], isOwn));
-                matches.add(match);
-            }
-            for (const element of before) if (!matches.has(element)) this.#drop(element);
-            return target;
-        }
-        for (const name of Object.keys(target)) {
-            if (Object.hasOwn(value, name)) continue;
-            this.#drop(target[name]);
-            this.#identities.get(target)?.delete(name);
-            delete target[name];
-        }
-        for (const [name, inner] of Object.entries(value)) this.#mergeField(target, name, inner, isOwn);
-        return target;
-    }
-
-    /** @param {Value} value */
-    #drop(value) {
-        if (!isContainer(value)) return;
-        this.#dropped.add(value);
-        for (const inner of Object.values(value)) this.#drop(inner);
-    }
-}
-
-/**
- * Returns the former object for each element of an array: an equal one, or else one with the same field `id`.
- * Alike objects are matched in order, unless their number has changed, which leaves open which ones remain.
- * @param {Value[]} before
- * @param {Value[]} after
- */
-function matchElements(before, after) {
-    /** @type {Value[]} */
-    const matches = after.map(() => undefined);
-    let unmatched = before.filter(isContainer);
-    for (const keyOf of [canonical, (/** @type {Value} */ element) => JSON.stringify(field(element, "id"))]) {
-        const indices = [...after.keys()].filter((index) => !matches[index] && isContainer(after[index]));
-        const candidates = groupBy(unmatched, keyOf);
-        for (const [key, places] of groupBy(indices, (index) => keyOf(after[index]))) {
-            const alike = candidates.get(key);
-            if (key === undefined || alike?.length !== places.length) continue;
-            places.forEach((index, number) => (matches[index] = alike[number]));
-            candidates.delete(key);
-        }
-        unmatched = [...candidates.values()].flat();
-    }
-    return matches;
-}
-
-/**
- * @template Item
- * @param {Item[]} items
- * @param {(item: Item) => string | undefined} keyOf
- */
-function groupBy(items, keyOf) {
-    /** @type {Map<string | undefined, Item[]>} */
-    const groups = new Map();
-    for (const item of items) {
-        const key = keyOf(item);
-        if (!groups.has(key)) groups.set(key, []);
-        groups.get(key)?.push(item);
-    }
-    return groups;
-}
-
-/** @param {Value} value */
-function canonical(value) {
-    try {
-        return fromUTF8(encodeValue(value));
-    } catch {
-        // The assignment of this element has thrown, and the update removes it.
-        return undefined;
+    /** @type {(slot: Slot, isOwn: boolean) => void} */
+    #unlink(slot, isOwn) {
+        if (this.#slots.get(slot.value)?.delete(slot) && !isOwn) this.dropped.add(slot.value);
     }
 }

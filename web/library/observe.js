@@ -1,23 +1,20 @@
 import { checkArgument } from "./errors.js";
-import { Guess } from "./guesses.js";
-import { field } from "./merge.js";
-import { isContainer, Mirror, visit } from "./mirror.js";
-import { Reads } from "./recent.js";
-import { assignments, read } from "./tree.js";
-import { UnobservedValues } from "./unobserved.js";
-import { define, encodeValue, isPlainObject } from "./values.js";
+import { Mirror } from "./mirror.js";
+import { define, isContainer, isSame } from "./values.js";
 import { changeTogether } from "./watchable.js";
 
 /** @typedef {import("./values.js").Value} Value */
+/** @typedef {import("./mirror.js").Slot} Slot */
 
 const ARRAY_MUTATORS = ["copyWithin", "fill", "pop", "push", "reverse", "shift", "sort", "splice", "unshift"];
+/** The milliseconds after which a change in a held `Uint8Array` is saved. */
+const BYTES_INTERVAL = 1000;
 
 /**
- * Returns an object that always has a map's contents, and whose assignments replicate, at any depth. Concurrent writes
- * to different fields are all kept. An array is one value, of which the latest write wins. A default, as in
- * `state.items ??= []`, never replaces what a peer has.
+ * Returns an object that always has a map's contents, and whose assignments replicate, at any depth. Concurrent changes
+ * of different fields and items are all kept.
  *
- * An assignment has no promise, so a write that fails is undone and becomes an unhandled rejection.
+ * An assignment that cannot be saved throws. If it fails only later, it is undone and becomes an unhandled rejection.
  * @template {object} [State=Record<string, Value>]
  * @param {import("./key-value.js").KeyValue} map A channel's map, or `room.state`.
  * @returns {Promise<State>}
@@ -25,58 +22,41 @@ const ARRAY_MUTATORS = ["copyWithin", "fill", "pop", "push", "reverse", "shift",
 export async function observe(map) {
     checkArgument(typeof map?.assign === "function", "observe() takes a channel's map, or room.state");
     await map.ready;
-    const mirror = new Mirror();
+    const { document } = map;
+    const [reader, mirror] = [document.addReader(true, false), new Mirror()];
     /** @type {[WeakMap<object, object>, WeakMap<object, object>]} */
     const [proxies, targets] = [new WeakMap(), new WeakMap()];
-    /** How often a key of the map has changed, and how many of those changes the mirror has. */
-    let [changeCount, mirroredCount] = [0, -1];
-    map.followKeys(() => changeCount++);
-    const unobserved = new UnobservedValues((value) => targets.has(value));
+    let revision = -1;
     /**
      * The last field that was read and found empty, as `??=` does before it assigns.
      * @type {{ target: object, name: string | symbol } | undefined}
      */
     let missed;
     /**
-     * For each object: the fields that the program has just looked for in vain, and how it has read all of them.
-     * @type {Reads<object, { absent: Set<string>, source?: import("./tree.js").Manner["source"] }>}
+     * By object and field: the function that saves what the page has changed in the value that it has just put there.
+     * @type {WeakMap<object, Map<string | symbol, () => void>>}
      */
-    const reads = new Reads();
-    const readsOf = (/** @type {object} */ target) =>
-        reads.current.get(target) ?? reads.current.note(target, { absent: new Set() });
-
-    /** @type {(target: any, name: string | symbol) => any} */
-    function lookUp(target, name) {
-        if (name in current(target) || typeof name !== "string" || name === "then") return target;
-        if (name === "toJSON") readsOf(target).source = "read";
-        else readsOf(target).absent.add(name);
-        return target;
-    }
-
-    /** @type {(target: any, name: string, value: Value) => import("./tree.js").Manner} */
-    function mannerOf(target, name, value) {
-        const [{ absent, source }, former] = [readsOf(target), field(target, name)];
-        const isMissed = missed?.target === target && missed?.name === name;
-        // One missing field, such as `isInitialised`, may stand for several.
-        const isGuess = former === null ? isMissed : absent.size > 0 || source === "copied";
-        if (isContainer(value)) absent.delete(name);
-        if (!isPlainObject(former)) return { isGuess, source: "read" };
-        const keepsObject = Object.entries(former).some(
-            ([key, inner]) => isContainer(inner) && inner === field(value, key),
-        );
-        return { source: keepsObject ? "copied" : reads.current.get(former)?.source };
-    }
-
-    /** @type {(value: object, target: any, name: string | symbol) => void} */
-    function watchUnobserved(value, target, name) {
-        const stored = target[name];
-        unobserved.watch(value, String(name), () => current(target)[name] === stored);
-    }
+    const savers = new WeakMap();
+    /** The byte arrays that are compared at intervals, and those that will be before the next task. */
+    const [polled, due] = [new WeakSet(), new WeakSet()];
 
     /** @type {(target: any) => any} */
     function current(target) {
-        if (mirroredCount !== changeCount) mirror.update(read(map, []));
-        mirroredCount = changeCount;
+        if (revision !== document.tree.revision) mirror.update(mirror.root, reader.peek([]));
+        revision = document.tree.revision;
+        return target;
+    }
+
+    /**
+     * @param {any} target
+     * @param {string | symbol} [name]
+     */
+    function lookUp(target, name) {
+        const isField = typeof name === "string" && !Array.isArray(current(target));
+        for (const { path } of mirror.slotsOf(current(target))) {
+            reader.note(path, false);
+            if (isField) reader.note([...path, name], !Object.hasOwn(target, name));
+        }
         return target;
     }
 
@@ -87,8 +67,7 @@ export async function observe(map) {
     function adopt(value, parent, ancestors = []) {
         if (!isContainer(value)) return value;
         const target = targets.get(value);
-        let isCyclic = ancestors.includes(value);
-        visit(target, [], (inner) => (isCyclic ||= inner === parent));
+        const isCyclic = target ? contains(target, parent) : ancestors.includes(value);
         checkArgument(!isCyclic, "a shared object cannot contain itself");
         if (target) return target;
         const copy = (/** @type {Value} */ inner) => adopt(inner, parent, [...ancestors, value]);
@@ -97,71 +76,142 @@ export async function observe(map) {
     }
 
     /**
-     * Changes an object of the mirror, and writes that field, or the outermost array around it.
-     * @type {(target: any, name: string, change: () => unknown, manner?: import("./tree.js").Manner) => any}
+     * Writes to each place of an object, and returns whether it has any.
+     * @param {object} target
+     * @param {(slot: Slot) => string[]} pathOf
+     * @param {Value} value
+     * @param {(slot: Slot, version: import("./version.js").Version | undefined) => void} follow
      */
-    function write(target, name, change, manner = { source: "read" }) {
-        const paths = mirror.pathsTo(current(target));
+    function write(target, pathOf, value, follow) {
+        const slots = mirror.slotsOf(target);
         checkArgument(
-            paths.length > 0 || !mirror.wasDropped(target),
+            slots.length > 0 || !mirror.dropped.has(target),
             "this object was removed or replaced by another writer; read it from the shared object again",
         );
-        // If the change is not stored, the next access restores the mirror.
-        mirroredCount = -1;
-        const prefixes = paths.map((path) => mirror.storedValue([...path, name]).prefix);
-        const replaced = prefixes.flatMap((prefix) => mirror.beginChange(prefix));
-        const [result, values] = [change(), Object.create(null)];
-        for (const prefix of prefixes)
-            Object.assign(values, assignments(map, prefix, mirror.storedValue(prefix).value, manner));
-        // What cannot be stored throws at the assignment.
-        for (const leaf of Object.values(values)) if (leaf !== undefined && !(leaf instanceof Guess)) encodeValue(leaf);
+        /** @type {(value: Value, key: string) => boolean} */
+        const isLive = (inner, key) => mirror.slotsOf(inner).some((slot) => slot.key === key);
         // Watchers run afterwards, so only this write changes the map, and the rest of the mirror stays current.
         changeTogether(() => {
-            const before = changeCount;
-            map.assignInOrder(() => values).catch((error) => (mirror.noteFailure(replaced), Promise.reject(error)));
-            // The write has failed, unless it assigns what was there.
-            if (changeCount === before && !prefixes.every((prefix) => mirror.has(prefix, read(map, prefix)))) return;
-            for (const prefix of prefixes) mirror.updateAt(prefix, read(map, prefix));
-            mirroredCount = changeCount;
+            const replaced = slots.map((slot) => mirror.at(pathOf(slot)));
+            document
+                .write(
+                    reader,
+                    slots.map((slot) => [pathOf(slot), value]),
+                    { isLive },
+                )
+                .catch((error) => {
+                    // The write is undone with new objects.
+                    for (const object of replaced.filter(isContainer)) mirror.dropped.add(object);
+                    throw error;
+                });
+            for (const slot of slots) follow(slot, reader.peek(pathOf(slot)));
+            revision = document.tree.revision;
         });
-        return result;
+        return slots.length > 0;
+    }
+
+    /** @type {(target: any[], change: (items: any) => unknown) => any} */
+    function changeArray(target, change) {
+        const items = [...lookUp(target)];
+        const result = change(items);
+        const isStored = write(
+            target,
+            ({ path }) => path,
+            items,
+            (slot, version) => mirror.updateItems(slot, version, items),
+        );
+        if (!isStored) change(target);
+        return result === items ? target : result;
     }
 
     /** @type {(target: any, name: string | symbol, value: Value) => boolean} */
     function set(target, name, value) {
         checkArgument(typeof name === "string", "a shared object has no symbol keys");
-        const adopted = adopt(value, current(target));
-        // As in `state.todos = state.todos || {}`, which must not replace the object.
-        if (isContainer(adopted) && adopted === target[name]) return true;
-        const change = () => {
-            if (value === undefined) delete target[name];
-            else if (Object.hasOwn(target, name)) target[name] = adopted;
-            else define(target, name, adopted);
-        };
-        write(target, name, change, mannerOf(target, name, adopted));
-        // After any other assignment, the caller may well reuse its own object.
-        if (missed?.target === target && missed?.name === name && typeof value === "object" && value !== null)
-            watchUnobserved(value, target, name);
+        const isFirst = missed?.target === target && missed?.name === name;
+        const [adopted, former] = [adopt(value, current(target)), target[name]];
+        const isArray = Array.isArray(target);
+        if (
+            isArray &&
+            (!/^\d+$/.test(name) || [former, adopted].some((item) => item === undefined || isContainer(item)))
+        ) {
+            changeArray(target, (items) => (items[name] = adopted));
+        } else {
+            const nameIn = (/** @type {Slot} */ slot) => (isArray ? [...slot.children.keys()][Number(name)] : name);
+            /** @type {(slot: Slot, version: any) => void} */
+            const follow = (slot, version) => mirror.updateChild(slot, nameIn(slot), version, adopted, name);
+            if (!write(target, (slot) => [...slot.path, nameIn(slot)], adopted, follow))
+                void (value === undefined ? delete target[name] : define(target, name, adopted));
+        }
         missed = undefined;
+        savers.get(target)?.delete(name);
+        if (value instanceof Uint8Array) followBytes(target, name, value);
+        else if (isFirst && isContainer(value) && !targets.has(value)) followOriginal(target, name, value);
         return true;
     }
 
-    /** @type {(target: any, name: string, args: unknown[]) => unknown} */
-    function mutate(target, name, args) {
-        const adopted = args.map((argument) => adopt(argument, current(target)));
-        const result = write(target, "length", () => target[name](...adopted));
-        return name === "splice" ? result.map(view) : view(result);
+    /**
+     * The result of `state.list ??= []` is the page's own array. What the page changes in it before it returns or
+     * awaits is saved. Then it is frozen, so that a later change throws.
+     * @type {(target: any, name: string, original: object) => void}
+     */
+    function followOriginal(target, name, original) {
+        const before = adopt(original, target);
+        function save() {
+            if (isSame(before, adopt(original, target))) return;
+            checkArgument(
+                isSame(before, target[name]),
+                `"${name}" was changed both in the shared object and in its original`,
+            );
+            missed = { target, name };
+            set(target, name, original);
+        }
+        savers.set(target, (savers.get(target) ?? new Map()).set(name, save));
+        queueMicrotask(() => {
+            if (savers.get(target)?.get(name) === save) save();
+            if (savers.get(target)?.get(name) === save && savers.get(target)?.delete(name)) freeze(original);
+        });
+    }
+
+    /**
+     * A `Uint8Array` can have no proxy. It is compared with the stored one when the page returns or awaits, and then
+     * at intervals, for as long as it is in the state.
+     * @type {(target: any, name: string, bytes: Uint8Array) => void}
+     */
+    function followBytes(target, name, bytes) {
+        function save() {
+            const [slot] = current(target)[name] === bytes ? mirror.slotsOf(target) : [];
+            const inner = Array.isArray(target)
+                ? [...(slot?.children.values() ?? [])][Number(name)]
+                : slot?.children.get(name);
+            if (inner && !isSame(inner.version?.content, bytes)) set(target, name, bytes);
+            return inner;
+        }
+        /** @type {() => void} */
+        const poll = () =>
+            /** @type {any} */ (setTimeout(() => (save() ? poll() : polled.delete(bytes)), BYTES_INTERVAL)).unref?.();
+        if (!polled.has(bytes)) (polled.add(bytes), poll());
+        if (!due.has(bytes)) (due.add(bytes), queueMicrotask(() => (due.delete(bytes), save())));
+    }
+
+    /** @param {Value} value */
+    function freeze(value) {
+        if (isContainer(value) && !targets.has(value)) Object.values(Object.freeze(value)).forEach(freeze);
     }
 
     /** @type {ProxyHandler<any>} */
     const handler = {
         get(target, name) {
+            savers.get(target)?.get(name)?.();
             const value = lookUp(target, name)[name];
             if (!value) missed = { target, name };
-            if (value instanceof Uint8Array) watchUnobserved(value, target, name);
+            if (value instanceof Uint8Array) followBytes(target, String(name), value);
             if (Object.hasOwn(target, name)) return view(value);
             if (!Array.isArray(target) || !ARRAY_MUTATORS.includes(String(name))) return Reflect.get(target, name);
-            return (/** @type {unknown[]} */ ...args) => mutate(target, String(name), args);
+            return (/** @type {unknown[]} */ ...args) => {
+                const adopted = args.map((argument) => adopt(argument, current(target)));
+                const result = changeArray(target, (items) => items[name](...adopted));
+                return name === "splice" ? result.map(view) : view(result);
+            };
         },
         set,
         deleteProperty: (target, name) => set(target, name, undefined),
@@ -169,8 +219,7 @@ export async function observe(map) {
         preventExtensions: () => false,
         has: (target, name) => name in lookUp(target, name),
         ownKeys(target) {
-            if (Array.isArray(current(target))) return Reflect.ownKeys(target);
-            readsOf(target).source ??= "copied";
+            if (Array.isArray(lookUp(target))) return Reflect.ownKeys(target);
             // Fields are sorted, so that all peers list them alike.
             const names = Object.keys(target).sort();
             return Reflect.ownKeys(Object.fromEntries(names.map((name) => [name, 0])));
@@ -190,5 +239,10 @@ export async function observe(map) {
         return proxy;
     }
 
-    return view(mirror.root);
+    return view(current(mirror.root.value));
+}
+
+/** @type {(outer: Value, inner: object) => boolean} */
+function contains(outer, inner) {
+    return outer === inner || (isContainer(outer) && Object.values(outer).some((part) => contains(part, inner)));
 }

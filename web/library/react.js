@@ -1,5 +1,5 @@
 // Hooks for React 18 and later. Each accepts `undefined` while `useRoom` is still joining.
-import { useCallback, useEffect, useRef, useState, useSyncExternalStore } from "react";
+import { useCallback, useEffect, useMemo, useRef, useState, useSyncExternalStore } from "react";
 import { join, MeshError } from "./index.js";
 
 /** @typedef {import("./room.js").Room} Room */
@@ -65,8 +65,8 @@ export function useValue(source) {
 }
 
 /**
- * Like `useState`, for a key of `room.state`. `initial` is shown while the key has no value. It is a default, so
- * a change to it is merged into a value that arrives later.
+ * Like `useState`, for a key of `room.state`. `initial` is shown while the key has no value, and is stored with the
+ * first change. Concurrent changes of different fields and items are all kept.
  * @template State
  * @param {Room | undefined} room
  * @param {string} key
@@ -77,8 +77,7 @@ export function useSharedState(room, key, initial) {
     const fallback = useRef(initial).current;
     // The component may change `initial` in place, and that change must count as an edit.
     const original = (useRef(/** @type {[Value] | null} */ (null)).current ??= [copyOf(initial)])[0];
-    // With `get`, rendering would make a default of the page's next `room.state.set`.
-    const read = () => (room && Object.hasOwn(room.state.value, key) ? room.state.value[key] : fallback);
+    const read = () => (room?.state.has(key) ? room.state.get(key) : fallback);
     const set = useCallback(
         async (/** @type {Value} */ next) => {
             if (!room) throw new MeshError("closed", "the room has not been joined yet");
@@ -86,7 +85,11 @@ export function useSharedState(room, key, initial) {
         },
         [room, key],
     );
-    return [useWatched(room?.state, read), set];
+    const state = useMemo(
+        () => room && { watch: (/** @type {() => void} */ render) => room.state.watch(key, render) },
+        [room, key],
+    );
+    return [useWatched(state, read), set];
 }
 
 /** @param {Value} value */

@@ -1,15 +1,15 @@
 // Texts and lists. Own edits show at once, and are undone if they fail. Each resolves once it is durable.
-import { mergeContext } from "./conflicts.js";
 import { Cursor } from "./cursor.js";
 import { splitsCharacter } from "./diff.js";
-import { checkArgument } from "./errors.js";
+import { checkArgument, checkedOptions } from "./errors.js";
 import { History } from "./history.js";
-import { isItemMark, losingItems, move, placeAt, removal, rowChanges, rowsOf, update } from "./list-items.js";
-import { applySplices, compose, fromSplices, OperationQueue, toSplices } from "./operations.js";
-import { textDifference } from "./text-diff.js";
+import { isItemMark, losingUpdates, move, placeAt, removal, rowChanges, rowsOf, update } from "./list-items.js";
+import { applySplices, compose, fromSplices, OperationQueue, toSplices, transform } from "./operations.js";
+import { SequenceRepairs } from "./sequence-repairs.js";
+import { textDifference, wordDifference } from "./text-diff.js";
 import { bindField } from "./text-field.js";
 import { checkName, decodeValue, encodeValue, isPlainObject } from "./values.js";
-import { Watchable } from "./watchable.js";
+import { isInWatcher, Watchable } from "./watchable.js";
 
 /** @typedef {import("./address.js").Address} Address */
 /** @typedef {import("./operations.js").Splice} Splice */
@@ -34,6 +34,11 @@ import { Watchable } from "./watchable.js";
  * @property {(splices: Splice[], origin: object) => Promise<void>} apply The splices must ascend.
  * @property {(index: number) => number} [shownIndex] These indices count the marks of a list; that of `value` does not.
  */
+
+/** The milliseconds for which initial content waits for a peer's copy before it is stored. */
+const INITIAL_WAIT = 5000;
+/** The origin of the edits that the library makes by itself, which count as a peer's. */
+const REPAIR = {};
 
 /**
  * @template {string | readonly Value[]} Items
@@ -72,6 +77,11 @@ export class Sequence extends Watchable {
     #address;
     #empty;
     #codec;
+    /**
+     * Exists while `value` is initial content that is not stored, and ends what waits to store it.
+     * @type {(() => void) | undefined}
+     */
+    #endInitial;
 
     /**
      * @param {Address} address
@@ -95,15 +105,24 @@ export class Sequence extends Watchable {
             follow: (follower) => (this.#followers.add(follower), () => void this.#followers.delete(follower)),
             apply: async (splices, origin) => {
                 const encoded = splices.map((splice) => ({ ...splice, inserted: codec.encode(splice.inserted) }));
-                await this.inOrder(() => this.#send(encoded, origin));
+                await this.inOrder(() => this.send(encoded, origin));
             },
         };
+        /** @readonly */
+        this.repairs = new SequenceRepairs(address, {
+            ready: this.ready,
+            elements: () => this.#elements,
+            position: (index) => this.#position(index),
+            locate: (position) => this.#locate(position, (index) => index),
+            apply: (splices) => this.editor.apply(splices, REPAIR),
+        });
         this.#host
             .watch(
                 (call) => ["sequence.watch", (this.#watch = call), address.describe(type)],
                 (message) => {
                     const splices = this.#queue.receive(message);
                     if (message.operation) this.#host.post(["sequence.edit", this.#watch, this.#queue.send()]);
+                    if (splices.length > 0) this.#dropInitial();
                     this.#apply(splices, false);
                     this.markLoaded();
                 },
@@ -129,7 +148,7 @@ export class Sequence extends Watchable {
      * @param {number} index
      */
     cursor(index) {
-        this.#check({ index, removed: 0, inserted: this.#empty });
+        this.check({ index, removed: 0, inserted: this.#empty });
         return new Cursor(index, this.#lastChange);
     }
 
@@ -140,9 +159,8 @@ export class Sequence extends Watchable {
      */
     position(index) {
         return this.inOrder(() => {
-            this.#check({ index, removed: 0, inserted: this.#empty });
-            const place = this.#rows && index > 0 ? this.#rows[index - 1].place + 1 : index;
-            return this.#host.request((call) => ["sequence.position", this.#watch, this.#queue.send(), call, place]);
+            this.check({ index, removed: 0, inserted: this.#empty });
+            return this.#position(this.#rows && index > 0 ? this.#rows[index - 1].place + 1 : index);
         });
     }
 
@@ -154,14 +172,34 @@ export class Sequence extends Watchable {
     async locate(position) {
         checkName(position, "a position");
         return this.inOrder(() =>
-            this.#host.request(
-                (call) => ["sequence.locate", this.#watch, position, call],
-                (reply) => {
-                    if (!reply) return undefined;
-                    return new Cursor(this.#shownIndex(this.#queue.receiveIndex(reply, reply.index)), this.#lastChange);
-                },
-            ),
+            this.#locate(position, (index) => new Cursor(this.#shownIndex(index), this.#lastChange)),
         );
+    }
+
+    /**
+     * Gives it content that appears once, however many devices do this, unless it has or had any. `value` shows it when
+     * this resolves.
+     * @param {Items} content
+     */
+    async initialize(content) {
+        checkArgument(
+            typeof content === typeof this.#empty && content?.length >= 0,
+            "initialize() takes the whole value",
+        );
+        const inserted = this.#codec.encode(content);
+        await this.inOrder(() => {
+            if (this.#elements.length > 0 || inserted.length === 0 || this.repairs.isSeeded) return;
+            // Most visitors are about to receive it from a peer, and a second copy would show until it is repaired.
+            const store = () => this.#host.trackRepair((async () => this.#storeInitial())());
+            const timer = setTimeout(store, INITIAL_WAIT);
+            const stops = ["synced", "leaving"].map((name) => this.#host.handle(name, store));
+            stops.push(
+                this.repairs.onSeeded(() => this.#dropInitial()),
+                () => clearTimeout(timer),
+            );
+            this.#endInitial = () => ((this.#endInitial = undefined), stops.forEach((stop) => stop()));
+            this.#apply([{ index: 0, removed: 0, inserted }], false);
+        });
     }
 
     /** Begins to record this page's edits, so that they can be undone without touching those of others. */
@@ -178,11 +216,11 @@ export class Sequence extends Watchable {
     edit(make) {
         return this.inOrder(() => {
             const splice = make(this.#items.length);
-            this.#check(splice);
+            this.check(splice);
             const [{ index, removed }, rows] = [splice, this.#rows];
-            if (!rows) return this.#send([splice]);
-            if (removed > 0) return this.#send(removal(this.#elements, rows.slice(index, index + removed)));
-            return this.#send([{ ...splice, index: placeAt(this.#elements, rows, index) }]);
+            if (!rows) return this.send([splice]);
+            if (removed > 0) return this.send(removal(this.#elements, rows.slice(index, index + removed)));
+            return this.send([{ ...splice, index: placeAt(this.#elements, rows, index) }]);
         });
     }
 
@@ -195,9 +233,36 @@ export class Sequence extends Watchable {
      */
     editElements(indices, make) {
         return this.inOrder(() => {
-            for (const index of indices) this.#check({ index, removed: 1, inserted: this.#empty });
-            return this.#send(make(this.#elements, mergeContext(this.#host).id));
+            for (const index of indices) this.check({ index, removed: 1, inserted: this.#empty });
+            return this.send(make(this.#elements, this.#host.id));
         });
+    }
+
+    /** @param {number} index One among the elements. */
+    #position(index) {
+        return this.#host.request((call) => ["sequence.position", this.#watch, this.#queue.send(), call, index]);
+    }
+
+    /** @type {<Result>(position: string, convert: (index: number) => Result) => Promise<Result | undefined>} */
+    #locate(position, convert) {
+        return this.#host.request(
+            (call) => ["sequence.locate", this.#watch, position, call],
+            (reply) => (reply ? convert(this.#queue.receiveIndex(reply, reply.index)) : undefined),
+        );
+    }
+
+    #storeInitial() {
+        if (!this.#endInitial) return undefined;
+        this.#address.checkWritable();
+        this.#endInitial();
+        const write = this.#post([{ index: 0, removed: 0, inserted: this.#codec.encode(this.#elements) }]);
+        return Promise.all([write, this.repairs.noteSeed()]);
+    }
+
+    #dropInitial() {
+        if (!this.#endInitial) return;
+        this.#endInitial();
+        this.#apply([{ index: 0, removed: this.#elements.length, inserted: this.#empty }], false);
     }
 
     /** @param {number} index One among the elements. */
@@ -219,37 +284,53 @@ export class Sequence extends Watchable {
         return {
             hasShrunk: delta.some(({ removed }) => removed > 0),
             lost: kept.length === 0 ? undefined : this.#rows ? rowsOf(kept).map(({ value }) => value) : kept,
-            remove: async () => this.#send(splices),
+            remove: async () => this.send(splices),
         };
     }
 
     /**
+     * @protected
      * @param {Splice[]} splices
      * @param {object} [origin]
+     * @param {() => Promise<unknown> | undefined} [note] Runs just before the edit.
+     * @returns {Promise<any> | undefined}
      */
-    #send(splices, origin) {
+    send(splices, origin, note) {
         const changes = splices.filter(({ removed, inserted }) => removed > 0 || inserted.length > 0);
         if (changes.length === 0) return this.#lastWrite;
         this.#address.checkWritable();
-        const message = this.#queue.send(fromSplices(changes));
+        const initial = this.#storeInitial();
+        if (initial) this.#host.trackRepair(initial);
+        const noting = note?.();
+        const write = this.#post(changes);
+        this.#apply(changes, origin !== REPAIR, origin, write);
+        return noting ? Promise.all([write, this.#host.track(noting)]) : write;
+    }
+
+    /** @param {Splice[]} splices */
+    #post(splices) {
+        const message = this.#queue.send(fromSplices(splices));
         const write = this.#host.track(this.#host.request((call) => ["sequence.edit", this.#watch, message, call]));
         const finish = () => void (this.#lastWrite === write && (this.#lastWrite = undefined));
         (this.#lastWrite = write).then(finish, finish);
-        if (!this.#host.isStopped) this.#apply(changes, true, origin, write);
         return write;
     }
 
     /** Follows the deletion of a map key above, so that later edits do not build on items that are gone. */
     #clear() {
         if (!this.isLoaded) return this.catchUp();
+        this.#dropInitial();
         if (this.#elements.length === 0 || this.#host.isStopped) return;
         const all = { index: 0, removed: this.#elements.length, inserted: this.#empty };
         this.#host.post(["sequence.assume", this.#watch, this.#queue.send(fromSplices([all]))]);
         this.#apply([all], true);
     }
 
-    /** @param {Splice} splice */
-    #check({ index, removed }) {
+    /**
+     * @protected
+     * @param {Splice} splice
+     */
+    check({ index, removed }) {
         const items = /** @type {string | Value[]} */ (this.#items);
         checkArgument(
             Number.isInteger(index) &&
@@ -264,7 +345,7 @@ export class Sequence extends Watchable {
             "an index is inside a character",
         );
         checkArgument(
-            removed === 0 || items[index] === this.value[index],
+            removed === 0 || items[index] === this.current[index],
             "`value` was reordered in place, so its indices are not those of the list; sort a copy",
         );
     }
@@ -294,7 +375,8 @@ export class Sequence extends Watchable {
         if (before) {
             const rows = (this.#rows = rowsOf(this.#elements));
             changes = rowChanges(before, rows, changes).map((change) => ({ ...change, local }));
-            for (const lost of local ? [] : losingItems(before, rows, this.#elements)) this.#address.reportLoss(lost);
+            for (const { id, lost } of local ? [] : losingUpdates(rows, this.#elements))
+                this.#address.reportLoss(lost, id);
         }
         this.publishAll(
             changes.map((change, number) => {
@@ -389,9 +471,38 @@ export class List extends Sequence {
  * @extends {Sequence<string>}
  */
 export class SharedText extends Sequence {
+    /**
+     * The text that the page has last read or set, with its own edits since.
+     * @type {string | undefined}
+     */
+    #seen;
+    /**
+     * The one that it has read outside a watcher, which a form may still hold while a watcher shows later ones.
+     * @type {string | undefined}
+     */
+    #draft;
+    #isNested;
+
     /** @param {Address} address */
     constructor(address) {
         super(address, "text", "", TEXT_CODEC);
+        this.#isNested = address.names.length > 1;
+        this.editor.follow((change, before) => {
+            if (change.local && before === this.#draft) this.#draft = undefined;
+            if (change.local && before === this.#seen) this.#seen = applySplices(before, [change]);
+        });
+    }
+
+    get value() {
+        if (this.isLoaded) this.#seen = this.current;
+        if (this.isLoaded && !isInWatcher()) this.#draft = this.current;
+        return this.current;
+    }
+
+    /** @param {(value: string, change?: Change<string>) => void} watcher */
+    watch(watcher) {
+        checkArgument(typeof watcher === "function", "watch() takes a function");
+        return super.watch((value, change) => watcher((this.#seen = value), change));
     }
 
     /**
@@ -410,17 +521,41 @@ export class SharedText extends Sequence {
      */
     async replace(index, count, text) {
         checkName(text, "a text");
-        await this.edit(() => ({ index, removed: count, inserted: text }));
+        const splice = { index, removed: count, inserted: text };
+        await this.inOrder(() => (this.check(splice), this.#replace([splice])));
     }
 
     /**
-     * Replaces only the parts in which `text` differs from `value`, so that concurrent edits elsewhere are kept.
+     * Replaces the words in which `text` differs from the text that it was made of. What has arrived since stays.
      * @param {string} text
-     * @param {number} [caret] Where the user's change ends in `text`.
+     * @param {number | { caret?: number, base?: string }} [options] `caret`, or a number alone, is where the user's
+     *     change ends in `text`. `base` is what it was made of; by default, what this page has last read or set.
      */
-    async set(text, caret) {
+    async set(text, options = {}) {
         checkName(text, "a text");
-        await this.editElements([], (before) => textDifference(before, text, caret));
+        const { caret, base } =
+            typeof options === "number"
+                ? { caret: options, base: undefined }
+                : checkedOptions(options ?? {}, "set", ["caret", "base"]);
+        checkName(base ?? "", "the base");
+        await this.inOrder(() => {
+            const { current } = this;
+            const [latest, draft] = [
+                base ?? this.#seen ?? current,
+                base === undefined && caret === undefined && this.#draft,
+            ];
+            const [{ origin, splices }] = [latest, ...(draft && draft !== latest ? [draft] : [])]
+                .map((origin) => ({ origin, splices: wordDifference(origin, text, caret) }))
+                .sort((one, other) => sizeOf(one.splices) - sizeOf(other.splices));
+            const isFirst = !current && text && caret === undefined && !this.#isNested && !this.repairs.isSeeded;
+            [this.#seen, this.#draft] = [text, origin === latest ? undefined : text];
+            const arrived = origin === current ? [] : textDifference(origin, current);
+            const write = this.#replace(toSplices(transform(fromSplices(splices), fromSplices(arrived), false)));
+            return Promise.all([
+                write,
+                isFirst && this.current === text && this.editor.host.track(this.repairs.noteSeed()),
+            ]);
+        });
     }
 
     /**
@@ -432,4 +567,14 @@ export class SharedText extends Sequence {
         checkArgument(typeof field?.addEventListener === "function", "bind() takes an input or a textarea");
         return bindField(this, this.editor, field);
     }
+
+    /** @param {Splice[]} splices */
+    #replace(splices) {
+        return this.send(splices, undefined, () => this.repairs.noteWords(splices));
+    }
+}
+
+/** @param {Splice[]} splices */
+function sizeOf(splices) {
+    return splices.reduce((sum, { removed, inserted }) => sum + removed + inserted.length, 0);
 }

@@ -1,8 +1,9 @@
 // Shared state and the DHT.
+import { conflictsOf, listConflicts } from "./conflicts.js";
+import { basisOf } from "./entries.js";
 import { checkArgument, checkedOptions, MeshError } from "./errors.js";
 import { KeyValue } from "./key-value.js";
 import { OrderedCalls } from "./ordered-calls.js";
-import { Overwrites } from "./overwrites.js";
 import { checkName, decodeValue, encodeValue, fromUTF8, toUTF8 } from "./values.js";
 import { beginWatch, checkWatcher } from "./watches.js";
 
@@ -10,33 +11,39 @@ import { beginWatch, checkWatcher } from "./watches.js";
 /** @typedef {import("./values.js").Value} Value */
 
 const DHT_VALUE_LIMIT = 256 * 1024;
+/** The core's limits for shared state. */
+const [KEY_LIMIT, VALUE_LIMIT] = [512, 24 * 1024];
+/** The milliseconds that the other keys of a write may take to arrive; a guess, many times a usual round trip. */
+const ARRIVAL_TIME = 1000;
 
 /** The room's values by key, which gossip spreads to every node. */
 export class SharedState extends KeyValue {
     /** @param {HostClient} host */
     constructor(host) {
-        const overwrites = new Overwrites(host);
-        const { keyLimit, valueLimit } = overwrites;
-        /** @param {import("./key-value.js").Assignment[]} assignments */
-        const write = (assignments) => {
+        super((writes) => {
+            host.checkWritable();
             // The core writes each key by itself, and so would refuse a new value after it has deleted the old ones.
-            for (const [key, value] of assignments) {
-                if (toUTF8(key).length > keyLimit || (value?.length ?? 0) > valueLimit)
-                    throw new MeshError("too-large", "in shared state, a key has at most 512 bytes and a value 24 KiB");
-            }
-            const notes = assignments.flatMap((assignment) => overwrites.notesFor(assignment));
-            const all = [...notes.filter(([key]) => toUTF8(key).length <= keyLimit), ...assignments];
-            return host.track(Promise.all(all.map(([key, value]) => host.call("state.set", { key, value }))));
+            if (writes.some(({ key, bytes }) => toUTF8(key).length > KEY_LIMIT || (bytes?.length ?? 0) > VALUE_LIMIT))
+                throw new MeshError("too-large", "in shared state, a key has at most 512 bytes and a value 24 KiB");
+            const calls = writes.map((write) => ({ key: write.key, value: write.bytes, basis: basisOf(write) }));
+            return host.track(Promise.all(calls.map((args) => host.call("state.set", args))));
+        });
+        /** @type {import("./conflicts.js").Place} */
+        const place = {
+            open: () => this,
+            dismiss: ([key], dismisses) => host.track(host.call("state.set", { key, basis: { dismisses } })),
         };
-        super(write, undefined, overwrites);
-        /** @type {import("./key-value.js").Assignment[]} */
+        const list = async () => listConflicts(await host.call("state.conflicts", {}), place, [[[], this]]);
+        const noteChange = conflictsOf(host).addSource(list, ARRIVAL_TIME);
+        /** @type {import("./entries.js").Entry[]} */
         const received = [];
         // Those that arrive together are one change.
-        const flush = () => this.confirm(received.splice(0), false);
+        const flush = () => (this.document.entries.confirm(received.splice(0), false), noteChange());
         host.handle(
             "state",
-            ({ key, value }) => received.push([fromUTF8(key), value ?? null]) === 1 && queueMicrotask(flush),
+            ({ key, value }) => received.push([fromUTF8(key), value ?? undefined]) === 1 && queueMicrotask(flush),
         );
+        host.handle("state.written", noteChange);
         host.handle("ready", () => {
             flush();
             this.markLoaded();

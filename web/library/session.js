@@ -1,7 +1,6 @@
 import { Connections } from "./connections.js";
 import { environment } from "./environment.js";
 import { checkArgument, checkedOptions, MeshError, toError, toFailure } from "./errors.js";
-import { LAYOUT_VERSION } from "./generations.js";
 import { HostClient } from "./host-client.js";
 import { toUTF8 } from "./values.js";
 
@@ -113,9 +112,7 @@ export async function startSession(link, options, { port, module, formerSlots, h
     const connections = new Connections(host, PeerConnection, { iceServers, iceTransportPolicy }, trickle);
     const room = makeRoom({ host, connections, link: String(link), name, hasHub: signalling === "hub" });
     const { name: browser, version } = environment();
-    const about = toUTF8(
-        JSON.stringify({ name, browser: `${browser} ${version}`.trim(), media: hasMedia, identities: LAYOUT_VERSION }),
-    );
+    const about = toUTF8(JSON.stringify({ name, browser: `${browser} ${version}`.trim(), media: hasMedia }));
     const ready = new Promise((resolve, reject) => {
         host.handle("ready", resolve);
         host.handle("stopped", reject);

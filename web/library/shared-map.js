@@ -1,8 +1,8 @@
 import { Counter, Log, Register, SharedSet } from "./crdts.js";
 import { NOTES } from "./deletions.js";
-import { DELETED } from "./generations.js";
-import { isNote } from "./guesses.js";
 import { KeyValue } from "./key-value.js";
+import { DELETED, isTopKey } from "./layout.js";
+import { isNote } from "./legacy-guesses.js";
 import { List, SharedText } from "./sequences.js";
 import { fromUTF8 } from "./values.js";
 
@@ -20,26 +20,28 @@ export class SharedMap extends KeyValue {
     #keysWithoutValue = new Set();
     /** @type {Entries | undefined} */
     #entries;
-    /** @type {Entries} */
+    /**
+     * Those of earlier libraries, which are in another stream.
+     * @type {Entries}
+     */
     #notes = [];
     #hasNewNotes = false;
-    #notesKey;
 
     /** @param {import("./address.js").Address} address */
     constructor(address) {
-        super((assignments) => this.#store(assignments), address.host, address);
-        address.deletions.add(address, ([[before, keys] = [this.value, []]]) => {
+        super((writes) => this.#store(writes), address.host);
+        address.deletions.add(address, ([[before, keys] = [this.current, []]]) => {
             const [former, present] = [Object.entries(before), new Set(this.keys())];
-            const kept = former.filter(([key, value]) => this.value[key] === value);
+            const kept = former.filter(([key, value]) => this.current[key] === value);
             return {
                 hasShrunk: kept.length < former.length || keys.some((/** @type {string} */ key) => !present.has(key)),
                 lost: kept.length > 0 ? Object.fromEntries(kept) : undefined,
-                remove: () => this.assign(Object.fromEntries(kept.map(([key]) => [key, undefined]))),
+                remove: () => this.assign(Object.fromEntries(kept.map(([key]) => (this.get(key), [key, undefined])))),
             };
         });
         address.watchDeletion((deletion) => this.clearDuring(deletion));
         this.#address = address;
-        this.#notesKey = NOTES + JSON.stringify(address.names);
+        address.scope.conflicts?.addMap(address.names, this);
         const fail = (/** @type {Error} */ error) => this.markFailed(error);
         // The core reports in the order of the watches, so the entries of the same edit follow in this task.
         const receiveNotes = (/** @type {Entries} */ notes) => {
@@ -47,33 +49,33 @@ export class SharedMap extends KeyValue {
             this.#notes = notes;
             queueMicrotask(() => this.#hasNewNotes && this.#entries && this.#receive(this.#entries));
         };
-        address.watch("map", receiveNotes, fail, { stream: DELETED, path: [this.#notesKey] });
+        address.watch("map", receiveNotes, fail, { stream: DELETED, path: [NOTES + JSON.stringify(address.names)] });
         address.watch("map", (entries) => this.#receive(entries), fail);
     }
 
-    /** @param {import("./key-value.js").Assignment[]} assignments */
-    #store(assignments) {
-        /** @type {(assignment: import("./key-value.js").Assignment) => [string[], string, ...unknown[]]} */
-        const toEdit = ([key, bytes]) =>
-            bytes ? [[key], "write", bytes] : [[], "clear", key, this.#keysWithoutValue.has(key)];
-        const notes = assignments.filter(([key]) => isNote(key)).map(toEdit);
-        return this.#address.edit(
-            assignments.filter(([key]) => !isNote(key)).map(toEdit),
-            notes.map(([keys, ...edit]) => [DELETED, [this.#notesKey, ...keys], ...edit]),
-        );
+    /** @param {import("./entries.js").Write[]} writes */
+    #store(writes) {
+        /** @type {(write: import("./entries.js").Write) => import("./address.js").Edit} */
+        const toEdit = (write, { key, bytes } = write) =>
+            bytes || !isTopKey(key)
+                ? [[key], "write", bytes, write]
+                : [[], "clear", key, write, this.#keysWithoutValue.has(key)];
+        return this.#address.edit(writes.filter(({ key }) => !isNote(key)).map((write) => toEdit(write)));
     }
 
     /** @param {Entries} entries */
     #receive(entries) {
         const [address, before] = [this.#address, [...this.#keysWithoutValue]];
         [this.#entries, this.#hasNewNotes] = [entries, false];
-        if (address.names.length > 1) address.deletions.note(address, [this.value, before]);
+        if (address.names.length > 1) address.deletions.note(address, [this.current, before]);
         this.#keysWithoutValue = new Set(entries.filter(([, bytes]) => !bytes).map(([key]) => fromUTF8(key)));
-        this.confirm(
-            [...this.#notes, ...entries].map(([key, bytes]) => [fromUTF8(key), bytes]),
+        const { revision } = this.document.tree;
+        this.document.entries.confirm(
+            [...this.#notes, ...entries].map(([key, bytes]) => [fromUTF8(key), bytes ?? undefined]),
             true,
-            JSON.stringify([...this.#keysWithoutValue]) !== JSON.stringify(before),
         );
+        const hasOtherKeys = JSON.stringify([...this.#keysWithoutValue]) !== JSON.stringify(before);
+        if (hasOtherKeys && revision === this.document.tree.revision) this.document.touch();
         this.markLoaded();
     }
 

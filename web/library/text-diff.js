@@ -6,6 +6,9 @@ import { differingRange } from "./diff.js";
 
 /** Blanks are no lines or words, because matching them would pull others out of place. Ideographs count as words. */
 const TOKENS = [/\S.*/gu, /(?:(?!\p{Ideographic})[\p{L}\p{N}\p{M}])+|\S/gu, /./gsu];
+/** A word has the marks within a number, as in `1,250.50`. Of a longer one, only this many letters go with a change. */
+const [WORD, WORD_LIMIT] = [String.raw`(?:(?!\p{Ideographic})[\p{L}\p{N}\p{M}]|(?<=\d)[.,:]|[.,:](?=\d))+`, 40];
+const [WORD_START, WORD_END] = [new RegExp(`^${WORD}`, "u"), new RegExp(`${WORD}$`, "u")];
 /** Fewer equal letters in a row than this are taken for chance, so that a replaced word is replaced whole. */
 const SHORTEST_RUN = 3;
 /** After this many differences the search continues from its best path, which bounds its memory to 4 MB. */
@@ -49,6 +52,66 @@ export function textDifference(before, after, caret) {
 
     compare(before, after, 0, 0);
     return joinClosest(splices, after, Math.ceil(COPIES / Math.max(before.length, after.length)));
+}
+
+/**
+ * Like `textDifference`, but a word that has changed is replaced whole, so that two changes of it do not blend.
+ * @param {string} before
+ * @param {string} after
+ * @param {number} [caret]
+ */
+export function wordDifference(before, after, caret) {
+    const splices = textDifference(before, after, caret);
+    const [first] = splices;
+    // A key was pressed.
+    if (caret !== undefined && splices.length === 1 && !(first.removed && first.inserted)) return splices;
+    /** @type {Splice[]} */
+    const widened = [];
+    let growth = 0;
+    for (const [number, { index, removed, inserted }] of splices.entries()) {
+        const [last, end] = [widened.at(-1), index + inserted.length];
+        const lastEnd = last ? last.index + last.inserted.length : 0;
+        const [old, limit] = [
+            before.slice(index - growth, index - growth + removed),
+            splices[number + 1]?.index ?? Infinity,
+        ];
+        let left = WORD_END.exec(after.slice(Math.max(lastEnd, index - WORD_LIMIT), index))?.[0] ?? "";
+        let right = WORD_START.exec(after.slice(end, Math.min(limit, end + WORD_LIMIT)))?.[0] ?? "";
+        const sides = [old, inserted].map((part) => [(part + right).slice(0, 2), (left + part).slice(-2)]);
+        if (!sides.some(([start]) => WORD_START.test(start))) left = "";
+        if (!sides.some(([, finish]) => WORD_END.test(finish))) right = "";
+        const splice = {
+            index: index - left.length,
+            removed: left.length + removed + right.length,
+            inserted: left + inserted + right,
+        };
+        if (last && splice.index === lastEnd)
+            Object.assign(last, { removed: last.removed + splice.removed, inserted: last.inserted + splice.inserted });
+        else widened.push(splice);
+        growth += inserted.length - removed;
+    }
+    return widened;
+}
+
+/**
+ * Returns the splices that make one list of another, whose elements are equal if their keys are.
+ * @template Element
+ * @param {Element[]} before
+ * @param {Element[]} after
+ * @param {(element: Element) => string} keyOf
+ */
+export function listDifference(before, after, keyOf) {
+    /** @type {Splice[]} */
+    const splices = [];
+    let [oldEnd, end] = [0, 0];
+    /** @type {(x: number, y: number) => void} */
+    function match(x, y) {
+        if (x > oldEnd || y > end) splices.push({ index: end, removed: x - oldEnd, inserted: after.slice(end, y) });
+        [oldEnd, end] = [x + 1, y + 1];
+    }
+    matchTokens(before.map(keyOf), after.map(keyOf), { steps: STEPS }, match);
+    match(before.length, after.length);
+    return splices;
 }
 
 /**

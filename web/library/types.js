@@ -5,6 +5,7 @@
 /** @typedef {import("./channel-room.js").ChannelRoom} ChannelRoom */
 /** @typedef {import("./closed-channel.js").ClosedChannel} ClosedChannel */
 /** @typedef {import("./conflicts.js").Conflict} Conflict */
+/** @typedef {import("./conflicts.js").Conflicts} Conflicts */
 /** @typedef {import("./crdts.js").Counter} Counter */
 /** @typedef {import("./cursor.js").Cursor} Cursor */
 /** @typedef {import("./history.js").History} History */

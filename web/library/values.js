@@ -14,6 +14,8 @@ const lenientDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
 /** Precedes binary data that could be mistaken for text. It is not UTF-8 itself. */
 const BINARY_PREFIX = Uint8Array.of(0xff, 0x62, 0x69, 0x6e);
 
+/** Begins the value of a container's key, and so no string that is stored as plain text. */
+export const MARKER = "~mesh:";
 /** Matches every JSON text, and few others. */
 const LIKE_JSON = /^\s*(?:["[{]|(?:true|false|null|-?\d[\d.eE+-]*)\s*$)/;
 
@@ -115,6 +117,81 @@ export function isPlainObject(value) {
     );
 }
 
+/** @param {Value} value */
+export function isContainer(value) {
+    return Array.isArray(value) || isPlainObject(value);
+}
+
+/** @type {(first: Value, second: Value) => boolean} */
+export function isSame(first, second) {
+    if (!first || !second || typeof first !== "object" || typeof second !== "object") return first === second;
+    if (first instanceof Uint8Array) return second instanceof Uint8Array && areEqual(first, second);
+    if (!isContainer(first) || !isContainer(second)) return false;
+    const names = Object.keys(first);
+    return (
+        Array.isArray(first) === Array.isArray(second) &&
+        names.length === Object.keys(second).length &&
+        names.every((name) => isSame(first[name], field(second, name)))
+    );
+}
+
+/** @type {(parent: Value, name: string) => Value} */
+export function field(parent, name) {
+    return isContainer(parent) && Object.hasOwn(parent, name) ? /** @type {Value} */ (parent)[name] : undefined;
+}
+
+/**
+ * Whether two users who make this change may each mean their own, as with an increment, a `push` or a move.
+ * @type {(before: Value, after: Value) => boolean}
+ */
+export function addsUp(before, after) {
+    if (typeof after === "number") return before !== after;
+    if (Array.isArray(after) && after.length !== (before?.length ?? 0)) return true;
+    const names = Array.isArray(after) || isPlainObject(after) ? Object.keys(after) : [];
+    return names.some((name) => addsUp(field(before, name), after[name]));
+}
+
+/**
+ * Whether a write may be computed from the value before it, so that an equal write is a conflict too. A missing number
+ * counts as 0.
+ * @type {(before: Value, after: Value) => boolean}
+ */
+export function isRelative(before, after) {
+    return before === undefined ? typeof after === "number" && after !== 0 : addsUp(before, after);
+}
+
+/**
+ * Returns the same text for equal values.
+ * @param {Value} value
+ * @returns {string | undefined}
+ */
+export function textOf(value) {
+    return JSON.stringify(value, (_, part) => {
+        if (part instanceof Uint8Array) return [MARKER, toHex(part)];
+        return isPlainObject(part) ? sorted(part) : part;
+    });
+}
+
+/** @param {object} object */
+function sorted(object) {
+    return Object.fromEntries(Object.entries(object).sort(([first], [second]) => (first < second ? -1 : 1)));
+}
+
+/**
+ * Returns a copy that no later change of the page reaches, and throws unless the value can be stored.
+ * @type {(value: Value, note?: (copy: object, original: object) => void, ancestors?: object[]) => Value}
+ */
+export function copyOf(value, note, ancestors = []) {
+    if (!isContainer(value)) return value === undefined ? value : decodeValue(encodeValue(value));
+    checkArgument(!ancestors.includes(value), "a shared object cannot contain itself");
+    const inner = (/** @type {Value} */ part) => copyOf(part, note, [...ancestors, value]);
+    const copy = Array.isArray(value)
+        ? Array.from(value, inner)
+        : Object.fromEntries(Object.entries(value).map(([name, part]) => [name, inner(part)]));
+    note?.(copy, value);
+    return copy;
+}
+
 /**
  * @param {Value} value
  * @returns {Uint8Array}
@@ -124,7 +201,8 @@ export function encodeValue(value) {
         const isAmbiguous = hasBinaryPrefix(value) || fromValidUTF8(value) !== undefined;
         return concatenate(isAmbiguous ? [BINARY_PREFIX, value] : [value]);
     }
-    if (typeof value === "string" && isWellFormed(value) && parse(value) === undefined) return toUTF8(value);
+    const isPlain = typeof value === "string" && isWellFormed(value) && !value.startsWith(MARKER);
+    if (isPlain && parse(value) === undefined) return toUTF8(value);
     checkArgument(value !== undefined, "undefined is not a value; use null");
     try {
         return toUTF8(JSON.stringify(value, forJSON));
@@ -178,5 +256,5 @@ function forJSON(key) {
     // The plain objects of another frame have another prototype.
     const prototype = Object.getPrototypeOf(value);
     if (prototype && Object.getPrototypeOf(prototype)) throw new Error(`found a ${prototype.constructor?.name}`);
-    return Object.fromEntries(Object.entries(value).sort(([first], [second]) => (first < second ? -1 : 1)));
+    return sorted(value);
 }

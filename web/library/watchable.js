@@ -1,8 +1,19 @@
 import { callOut, checkArgument } from "./errors.js";
-import { readApart } from "./recent.js";
 
 /** @type {(() => void)[] | undefined} */
 let postponedReports;
+let watcherDepth = 0;
+
+export function isInWatcher() {
+    return watcherDepth > 0;
+}
+
+/** @param {() => void} watcher */
+function callWatcher(watcher) {
+    watcherDepth++;
+    callOut(watcher);
+    watcherDepth--;
+}
 
 /**
  * Calls the watchers of the values that `change` alters only after it has altered all of them.
@@ -78,7 +89,7 @@ export class Watchable {
         const start = () => {
             if (!this.#newWatchers.delete(start)) return;
             this.#watchers.add(entry);
-            readApart(() => callOut(() => watcher(this.value)));
+            callWatcher(() => watcher(this.current));
         };
         this.#newWatchers.add(start);
         if (this.#isLoaded) queueMicrotask(start);
@@ -86,6 +97,14 @@ export class Watchable {
             this.#newWatchers.delete(start);
             this.#watchers.delete(entry);
         };
+    }
+
+    /**
+     * The value for the library's own use, which does not count as seen by the page.
+     * @protected
+     */
+    get current() {
+        return this.#value;
     }
 
     /** @protected */
@@ -150,8 +169,7 @@ export class Watchable {
 
     #report() {
         for (const { value, detail, watchers } of this.#unreported) {
-            for (const watcher of watchers)
-                if (this.#watchers.has(watcher)) readApart(() => callOut(() => watcher(value, detail)));
+            for (const watcher of watchers) if (this.#watchers.has(watcher)) callWatcher(() => watcher(value, detail));
         }
         this.#unreported = [];
     }

@@ -1,7 +1,9 @@
 // The entry `mesh-room/yjs`. It uses only the public API of a room, and so works with either build.
 import { Awareness } from "y-protocols/awareness";
+import * as Y from "yjs";
 import { Emitter } from "./emitter.js";
 import { checkArgument, checkedOptions, MeshError } from "./errors.js";
+import { digestOf } from "./values.js";
 import { shareAwareness } from "./yjs-awareness.js";
 import { Drafts } from "./yjs-drafts.js";
 import { DocumentStore } from "./yjs-store.js";
@@ -54,7 +56,8 @@ export class MeshProvider extends Emitter {
      * @param {import("./channel-room.js").ChannelRoom} room
      * @param {string | import("./channel.js").Channel} channel A name, or a channel of the room, such as a closed one.
      * @param {import("yjs").Doc} doc
-     * @param {{ awareness?: Awareness, connect?: boolean }} options `connect: false` waits for `connect()`.
+     * @param {{ awareness?: Awareness, connect?: boolean, initial?: (doc: import("yjs").Doc) => void }} options
+     *     `connect: false` waits for `connect()`. `initial` fills an empty document, and must do the same each time.
      */
     constructor(room, channel, doc, options = {}) {
         super(["synced", "sync", "status", "peers", "error", "reload"]);
@@ -62,7 +65,10 @@ export class MeshProvider extends Emitter {
             typeof room?.channel === "function" && (typeof channel === "string" || channel?.presence) && doc?.store,
             "MeshProvider takes the result of await join(), a channel or its name, and a Y.Doc",
         );
-        const { awareness, connect = true } = checkedOptions(options, "MeshProvider", ["awareness", "connect"]);
+        checkedOptions(options, "MeshProvider", ["awareness", "connect", "initial"]);
+        const { awareness, connect = true, initial } = options;
+        checkArgument(!initial || typeof initial === "function", "the option initial takes a function");
+        const seed = initial && initialUpdate(initial);
         checkArgument(!awareness || awareness.states instanceof Map, "the option awareness takes an Awareness");
         if (room.status.closed) throw new MeshError("closed", "this room was left; join it again");
         /** @readonly */
@@ -89,6 +95,10 @@ export class MeshProvider extends Emitter {
             this.#isLoaded = true;
             if (!this.#destruction) this.#store.load();
             if (!this.#destruction && this.#drafts.load()) this.#store.mayBeAhead = true;
+            if (!this.#destruction && seed && list.value.length === 0) {
+                Y.applyUpdate(doc, seed, this);
+                this.#store.mayBeAhead ||= !this.readOnly;
+            }
             this.#exchange();
             return this;
         });
@@ -107,6 +117,12 @@ export class MeshProvider extends Emitter {
     /** The same as `connected`. */
     get shouldConnect() {
         return this.connected;
+    }
+
+    /** Whether this node's edits cannot be saved, so that an editor should allow none. */
+    get readOnly() {
+        const { members, role } = /** @type {import("./closed-channel.js").ClosedChannel} */ (this.channel);
+        return this.room.role === "reader" || (members !== undefined && role !== "writer");
     }
 
     /** Whether `room.sync()` has succeeded for the channel since the last peer joined. The room may be empty. */
@@ -206,7 +222,7 @@ export class MeshProvider extends Emitter {
         this.#store.load();
         if (this.#store.mayBeAhead) this.flush().catch((error) => this.#fail(error));
         const attempt = ++this.#attempt;
-        this.room.sync({ channels: [this.channel] }).then(
+        this.room.sync({ channels: [this.channel], peers: 0 }).then(
             () => attempt === this.#attempt && this.#setSynced(true),
             (error) => {
                 if (attempt !== this.#attempt) return;
@@ -256,4 +272,18 @@ export class MeshProvider extends Emitter {
     #report(error) {
         if (!this.emit("error", error)) console.warn(`Mesh: ${this.roomName}: ${error.message} (${error.code})`);
     }
+}
+
+/**
+ * Returns an update that is the same on every device, because its client's id derives from its content.
+ * @param {(doc: import("yjs").Doc) => void} fill
+ */
+function initialUpdate(fill) {
+    /** @param {number} clientID */
+    function update(clientID) {
+        const doc = Object.assign(new Y.Doc(), { clientID });
+        doc.transact(() => fill(doc));
+        return Y.encodeStateAsUpdate(doc);
+    }
+    return update(parseInt(digestOf(update(0)), 16));
 }

@@ -40,7 +40,7 @@ export class Application {
 
     checkWhole(object, key) {
         if (object === undefined) return;
-        const names = Object.keys(object).filter((name) => name !== "token" && name !== "size" && name !== "update");
+        const names = Object.keys(object).filter((name) => !["id", "token", "size", "update"].includes(name));
         const isWhole = names.length === object.size && names.every((name) => object[name].token === object.token);
         if (!isWhole || (object.update && !object.update.startsWith(object.token)))
             this.faults.push(`nobody wrote the object ${key}: ${JSON.stringify(object).slice(0, 200)}`);
@@ -159,7 +159,7 @@ export class Application {
 
     async assign(key, token, size) {
         const fields = Array.from({ length: size }, (_, number) => [`${token}.${number}`, { token }]);
-        await this.objects.get(key).put({ token, size, ...Object.fromEntries(fields) });
+        await this.objects.get(key).put({ id: token, token, size, ...Object.fromEntries(fields) });
     }
 
     /** Returns the new value of the field, unless there is no object. */

@@ -1,10 +1,9 @@
-// What the users of a feature with counts may expect: each increment counts, and no card doubles, or there is an event.
+// What the users of a feature with counts may expect: no card doubles, and each increment counts or is a conflict.
 import assert from "node:assert/strict";
 
 export class Counts {
     screens = [];
     #increments = 0;
-    #hasConflict = false;
     #hasConcurrentIncrements = false;
 
     constructor(feature) {
@@ -19,19 +18,16 @@ export class Counts {
         device.known.add({ counts: this });
     }
 
-    noteConflict(lost) {
-        // If no other page has made this default, it may as well be what a user has entered.
-        this.#hasConflict ||= !this.feature.beginsPlain || /[1-9]|tea|"[bc]":\[\{|^\[\]$/.test(JSON.stringify(lost));
-    }
-
-    noteLostDefault() {}
-
-    check(items, note) {
+    check(items, conflicts, note) {
         const total = items.reduce((sum, { count }) => sum + count, 0);
         note("items checked");
-        if (this.feature.kind === "columns") return assert.ok(total === 0 || this.#hasConflict, "unreported: doubled");
+        if (this.feature.kind === "columns")
+            return assert.ok(total === 0, "a card that users have moved is doubled or gone");
         assert.ok(total <= this.#increments, `invented: ${this.#increments} increments have made ${total}`);
-        assert.ok(total === this.#increments || this.#hasConflict, "unreported: an increment has lost silently");
-        assert.ok(this.#hasConcurrentIncrements || !this.#hasConflict, "false alarm: an event without concurrent edits");
+        assert.ok(total === this.#increments || conflicts.length > 0, "unreported: an increment has lost silently");
+        assert.ok(
+            this.#hasConcurrentIncrements || conflicts.length === 0,
+            "false alarm: a conflict without concurrent edits",
+        );
     }
 }

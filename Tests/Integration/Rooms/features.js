@@ -3,6 +3,8 @@
 // A feature shows items, `{ name, note }`. Its `open` runs at each start of the page, and returns `read` and what the
 // user can do. `isOneValue` says that any two concurrent writes may compete, and not only those to one item.
 
+import { setTimeout as sleep } from "node:timers/promises";
+
 export const SAMPLE = { name: "sample", note: "default" };
 const copy = (value) => JSON.parse(JSON.stringify(value));
 const byName = (items) => Object.fromEntries(items.map((item) => [item.name, item]));
@@ -11,7 +13,7 @@ const moved = (items, from, to) => (items.splice(to, 0, ...items.splice(from, 1)
 const DEFAULTS = {
     "??=": (parent, key, value) => (parent[key] ??= value),
     "||": (parent, key, value) => (parent[key] = parent[key] || value),
-    null: (parent, key, value) => ((parent[key] ??= null), (parent[key] ??= value)),
+    await: async (parent, key, value) => (parent[key] ??= await sleep(30, value)),
     in: (parent, key, value) => key in parent || (parent[key] = value),
     spread: (parent, key, value) => Object.assign(parent, { [key]: value, ...parent }),
 };
@@ -25,9 +27,9 @@ const STYLES = {
         const state = await library.observe(map);
         if (isLazy) return { isLive: true, get: () => state[key] ?? initial, put: (next) => void (state[key] = next) };
         const provide = isPlain ? (parent, name, value) => (parent[name] = value) : DEFAULTS[idiom];
-        if (nesting === "flat") provide(state, key, initial);
-        else provide(state, key, nesting === "whole" ? { inner: initial } : {});
-        if (nesting === "stepwise") provide(state[key], "inner", initial);
+        const whole = nesting === "flat" ? initial : nesting === "whole" ? { inner: initial } : {};
+        await (idiom === "initialize" ? map.initialize({ [key]: whole }) : provide(state, key, whole));
+        if (nesting === "stepwise") await (provide ?? DEFAULTS["??="])(state[key], "inner", initial);
         const [parent, name] = nesting === "flat" ? [state, key] : [state[key], "inner"];
         return { isLive: true, get: () => parent[name], put: (value) => void (parent[name] = value) };
     },
@@ -36,7 +38,7 @@ const STYLES = {
         const node = nesting === "flat" ? outer : outer.get("inner");
         if (isLazy) return { get: async () => (await node.val()) ?? initial, put: (next) => node.put(next) };
         const [target, value] = nesting === "whole" ? [outer, { inner: initial }] : [node, initial];
-        if (isPlain || !(await target.exists())) await target.put(value);
+        if (isPlain || !(await target.exists())) await target.put(await sleep(30, value));
         return { node, get: () => node.val(), put: (next) => node.put(next) };
     },
     async map({ map, key, isPlain, isLazy }, initial) {
@@ -86,13 +88,16 @@ const KINDS = {
             await crdt.ready;
             if (shape === "register")
                 return { read: () => shown(crdt.value ?? 0), count: () => crdt.set((crdt.value ?? 0) + 1) };
-            if (page.isFirstEver) await crdt.push({ count: 0 });
+            await crdt.initialize([{ count: 0 }]);
             const count = () => crdt.update(0, { count: crdt.value[0].count + 1 });
             return { read: () => shown(...crdt.value.map((item) => item.count)), count };
         }
         const initial = { pair: [0, 0], votes: [] }[shape] ?? 0;
         const place = await STYLES[page.style]({ ...page, isLazy: shape === "absent" }, initial);
-        const changes = { pair: (old, index) => old.map((n, at) => n + (at === index)), votes: (old) => [...old, "tea"] };
+        const changes = {
+            pair: (old, index) => old.map((n, at) => n + (at === index)),
+            votes: (old) => [...old, "tea"],
+        };
         const count = (value) => (shape === "votes" ? [value.length] : [value].flat());
         return {
             read: async () => shown(...count(await place.get())),
@@ -102,11 +107,16 @@ const KINDS = {
 
     /** Users move cards between the arrays of an object, each of which is a key or a part of one value. */
     async columns(page) {
-        const place = await STYLES[page.style]({ ...page, nesting: "flat" }, { a: [{ id: "x", ...SAMPLE }], b: [], c: [] });
-        const move = (columns, to) => {
-            const cards = Object.values(columns).flat();
-            return { a: [], b: [], c: [], [to]: cards.slice(0, 1) };
-        };
+        const place = await STYLES[page.style](
+            { ...page, nesting: "flat" },
+            { a: [{ id: "x", ...SAMPLE }], b: [], c: [] },
+        );
+        const move = (columns, to) => ({
+            a: [],
+            b: [],
+            c: [],
+            [to]: Object.values(columns).flatMap((cards) => [...cards]),
+        });
         return {
             // The page counts the cards beyond the one that it has made.
             read: async () => [{ name: "cards", count: Object.values(await place.get()).flat().length - 1 }],
@@ -139,7 +149,10 @@ const KINDS = {
         // Each device counts from 1, so items of different devices can have one id.
         const nextID = (items) => Math.max(0, ...items.map(({ id }) => id)) + 1;
         const create = (item, items) => (page.hasIDs ? { id: nextID(items), ...item } : copy(item));
-        const place = await STYLES[page.style](page, page.samples.map((sample) => create(sample, [])));
+        const place = await STYLES[page.style](
+            page,
+            page.samples.map((sample) => create(sample, [])),
+        );
         const mutate = place.mutate ?? ((change) => change(place.get()));
         const inPlace = {
             add: (item) => mutate((items) => items.push(create(item, items))),
@@ -183,7 +196,7 @@ const KINDS = {
             read: async () => Object.values((await get()) ?? {}),
             isMissing: () => place.isLive && !get(),
             clear: () => place.put({}),
-            ...(page.isOneValue || page.savesWhole ? whole : inPlace),
+            ...(page.isOneValue || page.savesWhole || page.style === "react" ? whole : inPlace),
         };
     },
 
@@ -193,13 +206,16 @@ const KINDS = {
         return {
             read: () => (state[key] ? [state[key]] : []),
             replace: (item) => (state[key] = item),
-            hold: (_, held = state[key]) => (note) => (held.note = note),
+            hold:
+                (_, held = state[key]) =>
+                (note) =>
+                    (held.note = note),
         };
     },
 
-    async list({ room, key, savesWhole }) {
+    async list({ room, key, savesWhole, samples }) {
         const list = room.channel("doc").list(key);
-        await list.ready;
+        await list.initialize(samples);
         const indexOf = (name) => list.value.findIndex((item) => item.name === name);
         const fieldsOf = (index, note) => (savesWhole ? Object.assign(list.value[index], { note }) : { note });
         const changes = {
@@ -236,7 +252,10 @@ const KINDS = {
         await cards.ready;
         const changes = {
             edit: ({ name }, note) => type(body(name), note),
-            hold: ({ name }, held = body(name)) => (note) => type(held, note),
+            hold:
+                ({ name }, held = body(name)) =>
+                (note) =>
+                    type(held, note),
             remove: ({ name }) => cards.delete(name),
         };
         return {
@@ -258,7 +277,7 @@ export function drawFeature(draw, key) {
         style,
         isInState: style === "react" || ((hasDefault || kind === "keys") && draw.below(4) === 0),
         nesting: draw.pick(["flat", "flat", "whole", "stepwise"]),
-        idiom: draw.pick(Object.keys(DEFAULTS)),
+        idiom: draw.pick([...Object.keys(DEFAULTS), "initialize"]),
         samples: draw.pick([[], [SAMPLE]]),
         savesWhole: draw.below(2) === 0,
         beginsPlain: draw.below(3) === 0,
@@ -266,18 +285,15 @@ export function drawFeature(draw, key) {
         shape: draw.pick(["number", "absent", "pair", "votes", "register", "list"]),
         hasIDs: kind === "array" && draw.below(2) === 0,
     };
-    // Nothing tells a sample that was simply assigned and then edited from a user's item with the same id.
-    if (choices.hasIDs && choices.beginsPlain) choices.samples = [];
     const mayBeLazy = ["array", "object"].includes(kind) && draw.below(3) === 0;
     if (mayBeLazy) Object.assign(choices, { mayBeLazy, nesting: "flat", samples: [], savesWhole: true });
-    const isOneValue = ["setting", "selection", "array", "board"].includes(kind) || ["map", "react"].includes(style);
+    const isOneValue = ["setting", "selection", "booking"].includes(kind) || style === "map";
     return {
         key,
         kind,
         isOneValue,
         isInState: choices.isInState,
-        beginsPlain: hasDefault && choices.beginsPlain && style !== "react",
-        samples: hasDefault && kind !== "board" ? choices.samples : [],
+        samples: (hasDefault && kind !== "board") || kind === "list" ? choices.samples : [],
         title: hasDefault || choices.isInState ? `${kind} ${JSON.stringify(choices)}` : kind,
         open({ library, room }, isFirstEver) {
             const map = choices.isInState ? room.state : room.channel("doc").map("app");

@@ -15,15 +15,13 @@ const [FEATURES, DEVICES, ROUNDS] = [6, 3, 5];
 const VERBS = ["add", "add", "add", "edit", "edit", "hold", "hold", "replace", "remove", "move", "move", "clear"];
 /** A tick changes a number of an item and none of its texts, and a renaming all of them. */
 const OTHER_VERBS = ["tick", "tick", "rename", "count", "shift"];
-/** Longer than shared state waits before it reports a conflict, in milliseconds. */
-const REPORT_TIME = 2100;
 
 /** Loads a library with its hooks. A `component` is rendered at each use, and keeps its refs. */
 async function load(file) {
     const url = pathToFileURL(file);
     const react = `let refs, next;
-        const useCallback = (callback) => callback, useRef = (current) => (refs[next++] ??= { current }),
-            useSyncExternalStore = (_, read) => read();
+        const useCallback = (callback) => callback, useMemo = (make) => make(), useSyncExternalStore = (_, read) => read(),
+            useRef = (current) => (refs[next++] ??= { current });
         export const component = (render, own = []) => () => (([refs, next] = [own, 0]), render());`;
     const source = readFileSync(new URL("react.js", url), "utf8");
     const hooks = source.replace(/import .* from "react";/, react).replace('from "./index.js"', `from "${url}"`);
@@ -48,16 +46,10 @@ class Visits {
 
     async join(device) {
         const room = (device.room = await this.platform.join(device.name, library));
-        room.on("error", ({ code, message }) => {
-            if (code === "repeated-id") this.intentions[message.match(/ f(\d)/)[1]].hasRepeatedID = true;
-        });
-        room.on("signal", ({ text, to }) => this.devices.find((peer) => peer.room.key === to)?.room.receiveSignal(text));
-        room.on("conflict", ({ path, lost, isDefault }) => {
-            const intentions = this.intentions[path.join().match(/f(\d)/)[1]];
-            // As in the manual, the page ignores what is called a default.
-            if (isDefault) intentions.noteLostDefault(lost);
-            else intentions.noteConflict(lost);
-        });
+        room.on("signal", ({ text, to }) =>
+            this.devices.find((peer) => peer.room.key === to)?.room.receiveSignal(text),
+        );
+        room.on("conflict", () => {});
         room.channel("doc");
     }
 
@@ -65,8 +57,7 @@ class Visits {
         device.dialogs = [];
         device.views = await Promise.all(this.features.map((feature) => feature.open(device, isFirstEver)));
         for (const intentions of this.intentions) {
-            const written = isFirstEver ? wordsOf(intentions.feature.samples) : [];
-            intentions.note(device, { verb: "open", isFirstEver, written });
+            intentions.note(device, { verb: "open", written: isFirstEver ? wordsOf(intentions.feature.samples) : [] });
         }
     }
 
@@ -98,7 +89,6 @@ class Visits {
         await meanwhile?.();
         for (const { room } of [one, other]) await room.sync({ peers: 1 });
         dropLinks();
-        await sleep(REPORT_TIME);
         one.known = new Set([...one.known, ...other.known]);
         other.known = new Set(one.known);
     }
@@ -140,7 +130,7 @@ class Visits {
         const record = (act) => {
             this.log.push({ number, text: `${device.name} ${verb} ${act.written?.at(-1) ?? name}` });
             this.platform.note(verb);
-            intentions.note(device, { verb, name, saw: wordsOf(items), ...act });
+            intentions.note(device, { verb, name, ...act });
         };
         // A page closes the dialog of an item that it removes or replaces itself.
         if (verb === "replace" || (verb === "remove" && device.dialogs[number]?.name === name))
@@ -150,8 +140,7 @@ class Visits {
             await view[verb]({ name, note });
         } else if (verb === "rename") {
             const next = { name: `i${this.count}x`, note: `i${this.count}x0` };
-            record({ verb: "remove", removed: wordsOf([item]) });
-            record({ verb: "add", name: next.name, written: wordsOf([next]) });
+            record({ verb: "edit", removed: wordsOf([item]), written: wordsOf([next]), renamed: next.name });
             await view.rename(item, next);
         } else if (verb === "tick") {
             const done = this.count;
@@ -161,7 +150,14 @@ class Visits {
         } else if (verb === "hold") {
             try {
                 await dialog.write(note);
-                if (items.some((other) => other.name === name)) record(edit);
+                // An object that a peer has assigned anew is still the one that the dialog holds.
+                const [edited] = (await view.read()).filter((other) => other.note === note);
+                if (edited)
+                    record({
+                        ...edit,
+                        removed: items.filter((other) => other.name === edited.name).map((other) => other.note),
+                    });
+                else if (items.some((other) => other.name === name)) record(edit);
             } catch (error) {
                 if (error.code !== "bad-argument" || items.some((other) => other.name === name)) throw error;
                 device.dialogs[number] = undefined;
@@ -200,14 +196,31 @@ class Visits {
         const [first, ...others] = devices;
         // What a device learns in the second round can make it remove the rest of a deleted card.
         for (const other of [...others, ...others]) await this.meet(first, other);
-        this.check(await Promise.all(devices.map((device) => this.render(device))));
+        const screens = await Promise.all(devices.map((device) => this.render(device)));
+        // One device lists the conflicts after a reload, without opening any value.
+        await first.room.leave();
+        await this.join(first);
+        const lists = await Promise.all(devices.map(({ room }) => room.conflicts.list()));
+        this.check(screens, lists);
+        await Promise.all(lists[0].map((conflict) => conflict.dismiss()));
+        await first.room.connect(others[0].room.key);
+        for (const { room } of [first, others[0]]) await room.sync();
+        assert.deepEqual(others[0].room.conflicts.value, [], "dismissed conflicts remain");
+        assert.deepEqual(await this.render(others[0]), screens[0], "dismissing has changed a value");
     }
 
-    check(screens) {
+    check(screens, lists) {
         const [expected] = screens;
         const faults = this.intentions.flatMap((intentions, number) => {
             try {
-                intentions.check(expected[number], this.platform.note);
+                for (const conflicts of lists) {
+                    const own = conflicts.filter(({ path }) => path.join().includes(`f${number}`));
+                    intentions.check(
+                        expected[number],
+                        own.map(({ path, lost }) => [path, lost]),
+                        this.platform.note,
+                    );
+                }
                 for (const [index, { name }] of this.devices.entries()) {
                     const isSame = isDeepStrictEqual(screens[index][number], expected[number]);
                     assert.ok(isSame, `diverged: ${name}`);

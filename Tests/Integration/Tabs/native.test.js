@@ -175,7 +175,7 @@ export const tests = {
         assert.deepEqual(await eventually(tab, names), ["diary"]);
     },
 
-    async "a node reads the defaults of tabs, which replace no edit and double nothing"(t) {
+    async "a node and tabs show the same values, and keep the same conflicts"(t) {
         const link = `http://localhost/#room=r&secret=${"6".repeat(64)}`;
         const mesh = await startCluster(t, link, "--signalling", "manual");
         const [invitation, nodeKey] = [await mesh("invite", "a"), await mesh("keys", "a")];
@@ -186,14 +186,9 @@ export const tests = {
         async function expect(values) {
             for (const [key, value] of Object.entries(values)) assert.deepEqual(await read(key), [value, value], key);
         }
-        async function open(source) {
-            const data = await source?.run(async () => [...(await window.room.export())]);
+        async function open() {
             const tab = await t.page("chromium");
-            const enter = async (link, data) => {
-                await window.enter(link, { signalling: "manual", persist: false, import: new Uint8Array(data) });
-            };
-            if (data) await tab.run(enter, invitation, data);
-            else await tab.run((link) => window.enter(link, { signalling: "manual", persist: false }), invitation);
+            await tab.run((link) => window.enter(link, { signalling: "manual", persist: false }), invitation);
             await tab.run(async () => {
                 const maps = [window.room.state, window.room.channel("doc").map("app")];
                 const states = await Promise.all(maps.map((await import("mesh-room")).observe));
@@ -210,50 +205,30 @@ export const tests = {
         }
         const sync = () => window.room.sync({ peers: 1 });
 
-        await Promise.all([write("title", "native"), write("numbers", "[1]"), at("edit", "register", "write", "edit")]);
-        const [first, offline] = [await open(), await open()];
-        await offline.run(() => window.both((map) => map.set("theme", "dark")));
-        await first.run(async () => {
-            await window.both(async (map, state) => {
-                for (const key of ["title", "theme", "font"]) if (!map.has(key)) await map.set(key, "default");
-                for (const key of ["n", "n", "gone", "gone"]) await map.set(key, (map.get(key) ?? 0) + 1);
-                await map.setFrom("hook", [7, 8], [7]);
-                state.numbers ??= [];
-                state.numbers.push(2);
-            });
-            const register = window.room.channel("doc").register("app");
-            if (register.value === undefined) await register.set("default");
-        });
-        const second = await open(first);
-        await second.run(() => window.both((_, state) => [state.numbers.push(3), state.n++]));
+        const lost = async () =>
+            (await window.room.conflicts.list()).map(({ path, lost }) => `${path.at(-1)}: ${lost}`).sort();
+
+        await Promise.all([write("title", "native"), write("numbers", "[1]")]);
+        const [first, late] = [await open(), await open()];
+        await first.run(() => window.both((map) => map.assign({ title: "first", theme: "light", gone: "sample" })));
         await connect(first);
         await first.run(sync);
-        await expect({ title: "native", theme: "default", n: "2", hook: "[7,8]", numbers: "[1,2]" });
-        assert.equal(await at("read", "register"), "edit");
-        const keys = ["font", "gone", "hook", "n", "numbers", "theme", "title"];
-        assert.deepEqual((await at("read", "map")).match(/^\S+/gm), keys);
+        await expect({ title: "native", theme: "light", gone: "sample" });
 
-        await write("hook", "[7]");
+        await Promise.all([write("theme", "dark"), write("title", "again")]);
         await Promise.all([mesh("set", "a", "gone", "--delete"), at("edit", "map", "remove", "gone")]);
+        await first.run(() => window.both((_, state) => state.numbers.push(2)));
         await first.run(sync);
-        const shown = await first.run(() => window.both((map) => [map.get("hook"), map.has("gone")]));
-        assert.deepEqual(shown, Array(2).fill([[7], false]));
         await first.run(() => window.room.leave());
 
-        await offline.run(() =>
-            window.both((_, state) => {
-                state.font ??= "another default";
-                state.font = "serif";
-                state.window ??= { width: 80 };
-            }),
-        );
-        await connect(offline);
-        await untilEqual(() => read("theme"), ["dark", "dark"], "a tab needs no call of sync()");
-        await untilEqual(() => read("font"), ["serif", "serif"]);
-        await offline.run(() => window.room.leave());
-        await connect(second);
-        await second.run(() => window.room.leave());
-        await expect({ n: "3", numbers: "[1,2,3]", hook: "[7]", theme: "dark", "window/width": "80" });
+        await late.run(() => window.both((map) => map.assign({ theme: "light", gone: "sample", font: "serif" })));
+        await connect(late);
+        await late.run(sync);
+        await expect({ title: "again", theme: "dark", font: "serif" });
+        assert.deepEqual((await at("read", "map")).match(/^\w+(?=\s)/gm), ["font", "numbers", "theme", "title"]);
+        const values = { font: "serif", numbers: [1, 2], theme: "dark", title: "again" };
+        assert.deepEqual(await late.run(() => window.both((map) => map.value)), [values, values]);
+        assert.deepEqual(await late.run(lost), ["title: first", "title: first"]);
     },
 };
 

@@ -2,21 +2,22 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { isDeepStrictEqual } from "node:util";
+import { chain } from "../../../web/library/chain.js";
 import { KeyValue } from "../../../web/library/key-value.js";
 import { observe } from "../../../web/library/observe.js";
-import { read } from "../../../web/library/tree.js";
 import { seededRandom } from "./support/random.js";
 
+/** Stores each write at once. */
 class LocalMap extends KeyValue {
-    constructor(written = []) {
-        super(async (assignments) => {
+    constructor() {
+        super(async (writes) => {
             if (this.failure) throw this.failure;
-            this.written.push(...assignments);
-            this.confirm(assignments, false);
+            await null;
+            this.document.entries.confirm(
+                writes.map(({ key, bytes }) => [key, bytes]),
+                false,
+            );
         });
-        this.written = [...written];
-        this.confirm(written, false);
         this.markLoaded();
     }
 }
@@ -73,7 +74,7 @@ export const tests = {
                     step(held[first], isHeld ? held[second] : copy(fresh), number),
                 );
                 assert.deepEqual(
-                    copy([actual, observed, read(map, [])]),
+                    copy([actual, observed, map.value]),
                     copy([expected, plain, plain[0]]),
                     `seed ${seed}`,
                 );
@@ -82,37 +83,35 @@ export const tests = {
         }
     },
 
-    async "a change through the result of any expression is stored, or else causes a warning"() {
-        const [warn, warnings, cases] = [console.warn, [], []];
-        console.warn = (text) => warnings.push(text);
-        try {
-            for (const make of [() => ({}), () => ({ 0: 5 }), () => [], () => [5], () => Uint8Array.of(5)])
-                for (const obtain of EXPRESSIONS)
-                    for (const use of USES) {
-                        const [map, plain, name] = [new LocalMap(), {}, `k${cases.length}`];
-                        for (const state of [plain, await observe(map)])
-                            await use(obtain(state, name, make()), state, name);
-                        cases.push({ map, plain, name, title: `${make}; ${obtain}; ${use}` });
+    async "a change through the result of any expression is stored, or else throws"() {
+        for (const make of [() => ({}), () => ({ 0: 5 }), () => [], () => [5], () => Uint8Array.of(5)])
+            for (const obtain of EXPRESSIONS)
+                for (const use of USES) {
+                    const [map, plain, title] = [new LocalMap(), {}, `${make}; ${obtain}; ${use}`];
+                    const state = await observe(map);
+                    await use(obtain(plain, "k", make()), plain, "k");
+                    try {
+                        await use(obtain(state, "k", make()), state, "k");
+                    } catch (error) {
+                        assert.ok(error instanceof TypeError && /await/.test(use), `${error}: ${title}`);
+                        continue;
                     }
-            await sleep(1100);
-        } finally {
-            console.warn = warn;
-        }
-        for (const { map, plain, name, title } of cases) {
-            const isStored = isDeepStrictEqual(read(new LocalMap(map.written), []), plain);
-            assert.equal(warnings.filter((text) => text.includes(`"${name}"`)).length, isStored ? 0 : 1, title);
-        }
+                    await map.set("saved", true);
+                    await sleep(make() instanceof Uint8Array && /await/.test(use) ? 1100 : 0);
+                    assert.deepEqual(await chain(map).get("k").val(), plain.k, title);
+                }
     },
 
-    async "of equal elements, none is taken for another that a peer has changed"() {
+    async "of equal elements, each stays the one that it is"() {
         const map = new LocalMap();
         const [state, other] = [await observe(map), await observe(map)];
-        for (const changed of [0, 1, 2]) {
-            state.list = [{ v: 0 }, { v: 0 }, { v: 0 }];
-            const held = [...state.list];
-            other.list[changed].v = 7;
-            for (const element of held) assert.throws(() => (element.w = 1), /removed or replaced/);
-        }
+        state.list = [{ v: 0 }, { v: 0 }, { v: 0 }];
+        const held = [...state.list];
+        other.list[1].v = 7;
+        other.list.shift();
+        assert.throws(() => (held[0].w = 1), /removed or replaced/);
+        held[2].w = 1;
+        assert.deepEqual(copy([held[1], other.list]), [{ v: 7 }, [{ v: 7 }, { v: 0, w: 1 }]]);
     },
 
     async "an object whose replacement has failed refuses to be written"() {

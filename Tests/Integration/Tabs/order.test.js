@@ -181,7 +181,7 @@ export const tests = {
             const writes = [];
             await Promise.all([title.set("Hello"), heading.ready]);
             title.watch((text) => writes.push(heading.set(`# ${text}`), root.set("page", text.length)));
-            await window.room.sync();
+            await window.room.sync({ peers: 0 });
             writes.push(root.delete("page"));
             const shown = [heading.value, root.get("page")];
             await Promise.all(writes);

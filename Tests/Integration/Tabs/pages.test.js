@@ -53,6 +53,7 @@ export const tests = {
         await second.untilEqual(() => document.querySelector("#note").value, MARKUP);
         await second.shows("#peers", MARKUP);
         await live.shows("#operations", "demo/counter");
+        await live.shows("#operations", "demo/board/0 write");
         await live.shows("#peers", MARKUP);
         // The second edit has seen the first.
         await live.until(
@@ -60,6 +61,23 @@ export const tests = {
                 document.querySelector("#operations .clock")?.children.length === 2 &&
                 !!document.querySelector(".arrow"),
         );
+
+        const writer = await t.tab("chromium", hub.link, { signalling: "manual", persist: false });
+        const data = await writer.run(
+            (note) =>
+                window.room.state
+                    .set("note", note)
+                    .then(() => window.room.export())
+                    .then(Array.from),
+            `${MARKUP}!`,
+        );
+        await writer.run(
+            (link, data) => window.enter(link, { persist: false, import: new Uint8Array(data) }),
+            hub.link,
+            data,
+        );
+        await live.shows("#conflicts", "state/note");
+        await t.closeTab(writer);
 
         await live.click("#raft");
         await live.shows("#peers .leader", "leader");

@@ -111,7 +111,7 @@ export const tests = {
         const second = await t.tab("chromium", hub.link, { host: "127.0.0.1" });
         assert.deepEqual(await second.run(write, "b"), [[first.id], ["a", "b"], ["a", "b"]]);
         // The peer has not opened the other channel.
-        assert.deepEqual(await second.run(() => window.room.sync({ timeout: 90_000 })), []);
+        assert.deepEqual(await second.run(() => window.room.sync({ timeout: 90_000, peers: 0 })), []);
         await second.run(() => window.room.leave());
         await first.untilEqual(() => window.room.peers, []);
         assert.deepEqual(

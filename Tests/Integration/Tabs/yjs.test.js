@@ -17,7 +17,7 @@ function bundle(name, input, ...options) {
 }
 
 /** A device with a document. `reload` gives it a new one, which has only what was stored. */
-async function startUser(t, { link, prepare = () => {}, channel = () => "doc" } = {}) {
+async function startUser(t, { link, prepare = () => {}, channel = () => "doc", initial } = {}) {
     // Rooms/yjs-twin.js alters its copy of Yjs, so this is a second one, of which Yjs need not warn.
     delete globalThis["__ $YJS$ __"];
     if (!Y) ({ Y, MeshProvider } = (await import(bundle("yjs.cjs", IMPORTS, "--platform=node"))).default);
@@ -26,7 +26,7 @@ async function startUser(t, { link, prepare = () => {}, channel = () => "doc" } 
         user.doc = new Y.Doc();
         user.text = user.doc.getText("text");
         prepare(user.doc);
-        user.provider = new MeshProvider(user.room, channel(user.room), user.doc);
+        user.provider = new MeshProvider(user.room, channel(user.room), user.doc, { initial });
         user.provider.on("error", ({ code }) => user.errors.push(code));
         user.list = user.provider.channel.list("yjs");
         await user.provider.whenSynced;
@@ -186,7 +186,10 @@ export const tests = {
         await untilEqual(() => events.slice(3), ["unsynced", "disconnected", "connected", "one two"]);
         await Promise.all([sees(writer, undefined, "Reader"), sees(reader, "Reader", undefined)]);
 
-        reader.provider.awareness.setLocalStateField("picture", "x".repeat(2000));
+                reader.provider.awareness.setLocalStateField("picture", "x".repeat(2000));
+        await until(() => [...writer.provider.awareness.getStates().values()].some(({ picture }) => picture));
+        assert.deepEqual([reader.provider.readOnly, writer.provider.readOnly], [true, false]);
+        reader.provider.awareness.setLocalStateField("picture", "x".repeat(20_000));
         await untilEqual(() => reader.errors, ["too-large"]);
         reader.text.insert(0, "refused");
         await assert.rejects(reader.provider.flush(), { code: "forbidden" });
@@ -194,6 +197,21 @@ export const tests = {
         await reader.room.leave();
         await sees(writer, undefined);
         assert.equal(reader.provider.connected, false);
+    },
+
+        async "initial content appears once, and stays deleted, however many devices start offline"(t) {
+        const initial = (doc) => doc.getText("text").insert(0, "Dear all, welcome");
+        const [ada, bob] = [await startUser(t, { initial }), await startUser(t, { initial })];
+        ada.text.delete(0, 10);
+        bob.text.insert(17, "!");
+        await ada.meet(bob);
+        await Promise.all([ada.shows("welcome!"), bob.shows("welcome!")]);
+        const late = await startUser(t, { initial });
+        assert.equal(late.text.toString(), "Dear all, welcome");
+        await late.meet(bob);
+        await late.shows("welcome!");
+        await ada.reload();
+        assert.equal(ada.text.toString(), "welcome!");
     },
 
     async "edits that a closed channel has refused are stored once their author is a writer"(t) {

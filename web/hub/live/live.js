@@ -1,4 +1,4 @@
-// The live page: a peer that shows the room, and writes to no channel. Only the owner's link adds the operator's actions.
+// The live page: a peer that shows the room, and changes no value. Only the owner's link adds the operator's actions.
 import { element, find, shorten } from "../common/dom.js";
 import { enter, nameOf, offerLink, parameters, tag } from "../common/page.js";
 import { Graph } from "./graph.js";
@@ -111,6 +111,18 @@ function showOperations() {
     drawLanes(find("lanes", SVGSVGElement), shown, named);
 }
 
+/** @param {readonly import("../../library/index.js").Conflict[]} conflicts */
+function showConflicts(conflicts) {
+    /** @param {string} text */
+    const cell = (text) => element("td", { class: "edit", title: text }, element("code", {}, text));
+    const rows = conflicts.slice(0, KEPT).map(({ channel = "state", path, lost }) => {
+        const value = lost === undefined ? "a deletion" : JSON.stringify(lost);
+        return element("tr", {}, cell([channel, ...path].join("/")), cell(shorten(value, 300)));
+    });
+    find("lost").hidden = rows.length === 0;
+    find("conflicts").replaceChildren(...rows);
+}
+
 let isScheduled = false;
 
 /** Draws at most ten times a second, however busy the room is. */
@@ -126,12 +138,14 @@ function refresh() {
 
 const channels = (parameters.get("channels") ?? "demo, chat, editor, game").split(",").map((name) => name.trim());
 for (const channel of new Set(channels.filter(Boolean))) {
-    room.channel(channel).on("operation", ({ author, sequence, stream, kind, time, clock }) => {
+    room.channel(channel).on("operation", ({ author, sequence, stream, keys, kind, time, clock }) => {
+        // A stored key names the generation of each object and array on its way.
+        const edit = `${[stream, ...keys].join("/").replace(/\/~[[{]\w*[\]}](?=\/)/g, "")} ${kind}`;
         const last = batches[batches.length - 1];
         if (last?.channel === channel && last.author === author && last.sequence === sequence) {
-            last.edits.push(`${stream} ${kind}`);
+            last.edits.push(edit);
         } else {
-            batches.push({ channel, author, sequence, edits: [`${stream} ${kind}`], time, arrival: Date.now(), clock });
+            batches.push({ channel, author, sequence, edits: [edit], time, arrival: Date.now(), clock });
             if (batches.length > KEPT) batches.shift();
             total += 1;
             graph.pulse(
@@ -163,5 +177,6 @@ find("read-only").onclick = async () => {
 find("raft").onclick = () => room.raft.create();
 
 room.on("peers", refresh).on("status", refresh);
+room.conflicts.watch(showConflicts);
 addEventListener("resize", refresh);
 refresh();

@@ -1,5 +1,5 @@
-// The three-way merge of values that began as separate guesses.
-import { areEqual, encodeValue, fromUTF8, isPlainObject } from "./values.js";
+// The three-way merge by which the libraries up to 7099032f showed values that began as separate guesses.
+import { addsUp, encodeValue, field, fromUTF8, isPlainObject, isSame } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 
@@ -7,36 +7,6 @@ import { areEqual, encodeValue, fromUTF8, isPlainObject } from "./values.js";
  * Is called for each change that is left out. Of the target, that can only be a removal.
  * @typedef {(isOfTarget?: boolean) => void} Lose
  */
-
-/** @type {(first: Value, second: Value) => boolean} */
-export function isSame(first, second) {
-    if (!first || !second || typeof first !== "object" || typeof second !== "object") return first === second;
-    if (first instanceof Uint8Array) return second instanceof Uint8Array && areEqual(first, second);
-    const names = Object.keys(first);
-    return (
-        Array.isArray(first) === Array.isArray(second) &&
-        names.length === Object.keys(second).length &&
-        names.every((name) => isSame(first[name], field(second, name)))
-    );
-}
-
-/** @type {(parent: Value, name: string) => Value} */
-export function field(parent, name) {
-    return (isPlainObject(parent) || Array.isArray(parent)) && Object.hasOwn(parent, name)
-        ? /** @type {Value} */ (parent)[name]
-        : undefined;
-}
-
-/**
- * Whether two users who make this change may each mean their own, as with an increment, a `push` or a move.
- * @type {(before: Value, after: Value) => boolean}
- */
-export function addsUp(before, after) {
-    if (typeof after === "number") return before !== after;
-    if (Array.isArray(after) && after.length !== (before?.length ?? 0)) return true;
-    const names = Array.isArray(after) || isPlainObject(after) ? Object.keys(after) : [];
-    return names.some((name) => addsUp(field(before, name), after[name]));
-}
 
 /**
  * Returns `target` with the changes that have made `edited` of `base`. Where both have changed, `target` stays.
@@ -129,9 +99,9 @@ export function isBlank(value) {
 /**
  * Returns `target` with what a default has beyond the `others`, if that is one item, as after `[...(old ?? []), item]`.
  * Several are more likely a page's samples or settings, and an item like one that is known would be doubled.
- * @type {(guessed: Value, target: Value, others: Value[], lose: () => void) => Value}
+ * @type {(guessed: Value, target: Value, others: Value[]) => Value}
  */
-export function withInput(guessed, target, others, lose) {
+export function withInput(guessed, target, others) {
     if (Array.isArray(guessed) && Array.isArray(target)) {
         const known = others.filter(Array.isArray).flat();
         const items = guessed.filter((item) => !known.some((other) => isSame(other, item)));
@@ -151,9 +121,8 @@ export function withInput(guessed, target, others, lose) {
         const [name, ...rest] = names.filter((key) => !others.some((other) => isSame(guessed[key], field(other, key))));
         if (name === undefined) return target;
         const [own, old, ...inner] = [guessed, target, ...others].map((value) => field(value, name));
-        if (rest.length === 0) return { ...target, [name]: old === undefined ? own : withInput(own, old, inner, lose) };
+        if (rest.length === 0) return { ...target, [name]: old === undefined ? own : withInput(own, old, inner) };
     }
-    if (!isSame(guessed, target)) lose();
     return target;
 }
 
