@@ -1,7 +1,7 @@
 import { areAlike } from "./entries.js";
 import { checkArgument } from "./errors.js";
 import { matchItems, unmovedItems } from "./item-matching.js";
-import { childKey, isArraySegment, isTopKey, nameFor, parseKey, segmentFor } from "./layout.js";
+import { childKey, HIDDEN, isArraySegment, isTopKey, nameFor, parseKey, segmentFor } from "./layout.js";
 import { placeBetween } from "./places.js";
 import { checkName, encodeValue, field, fromUTF8, isContainer, isRelative, isSame, textOf, toUTF8 } from "./values.js";
 import { Version } from "./version.js";
@@ -15,6 +15,8 @@ import { Version } from "./version.js";
  * @property {boolean} [isSingle] Whether an object or an array stays a single value, unless its key has a container.
  * @property {boolean} [isInitial] Whether the value counts only once, even if it was deleted since.
  * @property {(value: Value, key: string) => boolean} [isLive] Whether an object is the observed one at this key.
+ * @property {import("./moves.js").Moves} [moves] Makes a mere removal of items hide them, so that they can return.
+
  */
 
 /** Collects the writes that turn the versions which the page has seen into its new values. */
@@ -27,7 +29,17 @@ export class Change {
      */
     removals = [];
     /**
-     * The objects that were added to an array, by their new keys.
+     * Those of them that were only hidden.
+     * @type {Version[]}
+     */
+    hidden = [];
+    /**
+     * The keys of the hidden items that show again.
+     * @type {Set<string>}
+     */
+    returned = new Set();
+    /**
+     * The values that were added to an array, by their new keys.
      * @type {Map<string, Value>}
      */
     additions = new Map();
@@ -56,7 +68,7 @@ export class Change {
     assignAt({ key, version, rest }, seen, value) {
         const isItem = isArraySegment(parseKey(key).steps.at(-1)?.segment);
         checkArgument(version || !isItem, "an array has no such item; to add one, write a longer copy of the array");
-        if (rest.length === 0) return this.assign(seen?.key ?? key, seen, value, true);
+        if (rest.length === 0) return this.assign(seen?.key ?? key, seen, value, seen !== version);
         const [name, ...others] = rest;
         if (!version?.opened) {
             if (value !== undefined)
@@ -76,7 +88,7 @@ export class Change {
      * @param {string} key
      * @param {Version | undefined} seen
      * @param {Value} value
-     * @param {boolean} isNamed Whether the page writes this very key, and not only a copy of what is around it.
+     * @param {boolean} isNamed Whether the page writes this very key, which may have changed since it was seen.
      * @returns {Version | undefined}
      */
     assign(key, seen, value, isNamed = false) {
@@ -111,17 +123,24 @@ export class Change {
         if (version) this.#createChildren(version);
         if (version || seen || isTopKey(key)) this.writes.push({ key, bytes: version?.bytes, ...basis });
         if (seen) this.#removeChildren(seen);
-        if (seen && !version && isArraySegment(parseKey(key).steps.at(-1)?.segment)) this.#removeItem(seen);
+        const isRemoval = seen && !version && isArraySegment(parseKey(key).steps.at(-1)?.segment);
+        if (isRemoval) for (const kind of ["at", "from"]) this.note(key, kind, undefined);
         else if (seen?.children) this.#endGeneration(key);
         return version;
     }
 
     /**
      * Writes what the library knows about a key; see docs/reference/formats.md.
-     * @type {(key: string, kind: string, text: string | undefined) => void}
+     * @param {string} key
+     * @param {string} kind
+     * @param {string | undefined} text
+     * @param {string} [former] What this change may have written there before.
+
      */
-    note(key, kind, text) {
-        const [seen, bytes] = [this.#entries.get(`${key}/~${kind}`), text ? toUTF8(text) : undefined];
+    note(key, kind, text, former) {
+        const [fallback, bytes] = [former, text].map((words) => (words ? toUTF8(words) : undefined));
+        const seen = this.#entries.get(`${key}/~${kind}`) ?? fallback;
+
         if (!areAlike(seen, bytes)) this.writes.push({ key: `${key}/~${kind}`, bytes, seen });
     }
 
@@ -169,37 +188,49 @@ export class Change {
         const [result, places] = [new Map(), new Map(formerPlaces)];
         const placeOf = (/** @type {number | undefined} */ item) =>
             places.get(ids[item ?? -1]) ?? ids[item ?? -1] ?? "";
+        const prefix = childKey(key, segment, "");
         // An item is always given whole.
         this.#manner = { ...manner, merges: false };
         for (let index = 0, next = 0, place = ""; index < values.length; index++) {
             while (next < values.length && (next < index || !unmoved.has(matches[next]))) next++;
             place = next === index ? placeOf(matches[index]) : placeBetween(place, placeOf(matches[next]));
-            const [value, item] = [values[index], matches[index]];
+            const value = values[index];
             if (value === undefined) encodeValue(values);
-            if (item === undefined) result.set(place, this.#addItem(childKey(key, segment, place), value));
-            else result.set(ids[item], this.assign(items[item].key, items[item], value));
-            if (item === undefined || next === index) continue;
-            this.note(items[item].key, "at", place);
-            places.set(ids[item], place);
+            const item = items[matches[index] ?? -1] ?? this.#returning(prefix, value);
+            const id = item?.key.slice(prefix.length) ?? place;
+            result.set(id, item ? this.assign(item.key, item, value) : this.#addItem(prefix + place, value));
+            if (!item || next === index) continue;
+            this.note(item.key, "at", place, places.get(id));
+            places.set(id, place);
         }
-        for (const [item, version] of items.entries())
-            if (!kept.has(item)) this.assign(version.key, version, undefined);
+        for (const [index, item] of items.entries()) {
+            if (kept.has(index)) continue;
+            this.removals.push(item);
+            const hides = manner.moves && !kept.has(undefined);
+            if (hides) this.hidden.push(item);
+            else this.assign(item.key, item, undefined);
+            if (hides || !this.#entries.get(item.key))
+                this.note(item.key, "at", hides ? HIDDEN : undefined, places.get(ids[index]));
+        }
+
         this.#manner = manner;
         return new Version(key, bytes, result, places);
     }
 
-    /** @type {(key: string, value: Value) => Version} */
-    #addItem(key, value) {
-        if (isContainer(value)) this.additions.set(key, value);
-        const item = Version.ofItem(key, value);
-        this.#create(item);
+    /** @type {(prefix: string, value: Value) => Version | undefined} */
+    #returning(prefix, value) {
+        const item = this.#manner.moves?.findHidden(prefix, value);
+        if (!item || this.returned.has(item.key)) return undefined;
+        this.returned.add(item.key);
         return item;
     }
 
-    /** @param {Version} item */
-    #removeItem(item) {
-        this.removals.push(item);
-        this.note(item.key, "at", undefined);
+    /** @type {(key: string, value: Value) => Version} */
+    #addItem(key, value) {
+        this.additions.set(key, value);
+        const item = Version.ofItem(key, value);
+        this.#create(item);
+        return item;
     }
 
     /** @param {Version} version */
@@ -212,8 +243,12 @@ export class Change {
      * The keys of shared state reach peers one by one, so a container follows its children.
      * @param {Version} version
      */
-    #createChildren({ children }) {
-        for (const child of children?.values() ?? []) this.#create(child);
+    #createChildren({ children, places }) {
+        for (const [name, child] of children ?? []) {
+            const place = places?.get(name);
+            if (place) this.writes.push({ key: `${child.key}/~at`, bytes: toUTF8(place), initial: true });
+            this.#create(child);
+        }
     }
 
     /** @param {Version} version */

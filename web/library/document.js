@@ -1,5 +1,6 @@
 import { Change } from "./change.js";
 import { Entries } from "./entries.js";
+import { escaped } from "./layout.js";
 import { Moves } from "./moves.js";
 import { Reader } from "./reader.js";
 import { Tree } from "./tree.js";
@@ -9,6 +10,13 @@ import { changeTogether } from "./watchable.js";
 
 /** @typedef {import("./values.js").Value} Value */
 /** @typedef {import("./entries.js").Write} Write */
+
+/**
+ * What the page has made a value of.
+ * @typedef {object} Origin
+ * @property {{ version: import("./version.js").Version | undefined }} [read] By default, what it has last read.
+ * @property {Value} [initial] What it had in place of a missing value.
+ */
 
 /**
  * Returns a copy for a write that may have to wait, whose items keep their identities.
@@ -22,11 +30,18 @@ export function heldCopyOf(value) {
 export class MapDocument {
     tree = new Tree();
     entries = new Entries((changes, isOwn) => this.#apply(changes, isOwn));
+    /**
+     * The keys that hold another CRDT instead of a value.
+     * @type {Set<string>}
+     */
+    keysWithoutValue = new Set();
     /** @type {Reader[]} */
     #readers = [];
     /** @type {Promise<void> | undefined} */
     #lastWrite;
     #moves = new Moves();
+    #isBeingCleared = false;
+
     #store;
     #report;
 
@@ -49,22 +64,34 @@ export class MapDocument {
     /**
      * Shows the values at once, and resolves when they are durable.
      * @param {Reader} reader
-     * @param {[path: string[], value: Value, initial?: Value][]} assignments `undefined` deletes. `initial` is what
-     *     the page has made the value of, if it has seen none.
+     * @param {[path: string[], value: Value, origin?: Origin][]} assignments `undefined` deletes.
+
      * @param {import("./change.js").Manner} manner
      */
     write(reader, assignments, manner = {}) {
-        const change = new Change(this.tree, this.entries, manner);
-        const results = assignments.map(([path, value, initial]) => {
-            const [place, seen] = [reader.follow(path), reader.basisOf(path, value)];
+        const change = new Change(this.tree, this.entries, manner.isLive ? { ...manner, moves: this.#moves } : manner);
+        const results = assignments.map(([path, value, origin]) => {
+            const { read, initial } = origin ?? {};
+            const [place, seen] = [reader.follow(path), read ? read.version : reader.basisOf(path, value)];
             const basis = seen ?? (initial && change.assignAt(place, seen, initial));
             const result = change.assignAt(place, basis, value);
+            if (value === undefined && (path.length > 1 || seen?.children)) this.#deleteCRDTs(path, change);
+
             return seen === reader.peek(path) ? undefined : result;
         });
         this.#moves.addNotes(change);
         return changeTogether(() => {
             const storing = this.commit(change.writes);
-            for (const [index, [path, value]] of assignments.entries()) reader.noteWrite(path, value, results[index]);
+            const { hidden } = this.#moves;
+            if (hidden.size === 0 && change.hidden.length > 0) queueMicrotask(() => this.#deleteHidden());
+            for (const key of change.returned) hidden.delete(key);
+            for (const item of change.hidden) hidden.set(item.key, item);
+
+            for (const [index, [path, value]] of assignments.entries()) {
+                reader.noteWrite(path, value, results[index]);
+                for (const each of this.#readers) each.notePresence(path);
+            }
+
             return storing;
         });
     }
@@ -96,6 +123,37 @@ export class MapDocument {
         return storing;
     }
 
+    async #deleteHidden() {
+        const change = new Change(this.tree, this.entries, {});
+        for (const [key, item] of this.#moves.hidden) change.assign(key, item, undefined);
+        this.#moves.hidden.clear();
+        try {
+            await this.commit(change.writes);
+        } catch {
+            // The write that has hidden them has failed too, or keeps them from showing.
+        }
+    }
+
+    /**
+     * A CRDT whose key is the path of a field, such as `map.text("cards/7/body")`, ends with that field or its object.
+     * @type {(path: string[], change: Change) => void}
+     */
+    #deleteCRDTs(path, change) {
+        const prefix = `${path.map(escaped).join("/")}/`;
+        for (const key of this.keysWithoutValue)
+            if (`${key}/`.startsWith(prefix)) change.assign(key, undefined, undefined);
+    }
+
+    /**
+     * Follows the page's deletion of a key above, after which nothing that it has read is a basis.
+     * @param {Promise<unknown>} [arriving] Until then, the deletion comes from the core like a peer's.
+     */
+    forgetReads(arriving) {
+        for (const reader of this.#readers) reader.forget();
+        this.#isBeingCleared = arriving !== undefined;
+        arriving?.catch(() => {}).then(() => (this.#isBeingCleared = false));
+    }
+
     /** Reports a change that no value shows. */
     touch() {
         this.tree.revision++;
@@ -104,7 +162,8 @@ export class MapDocument {
 
     /** @type {(changes: import("./entries.js").Entry[], isOwn: boolean) => void} */
     #apply(changes, isOwn) {
-        if (!isOwn) for (const reader of this.#readers) for (const [key] of changes) reader.keep(key);
+        if (!isOwn && !this.#isBeingCleared)
+            for (const reader of this.#readers) for (const [key] of changes) reader.keep(key);
         for (const [key, bytes] of changes) this.tree.store(key, bytes);
         this.#report();
     }

@@ -27,6 +27,8 @@ export class HostClient {
      * @type {Item[] | undefined}
      */
     #place;
+    #isGrouping = false;
+
     #turnCount = 0;
     /** @type {(() => void)[]} */
     #afterTurns = [];
@@ -107,7 +109,20 @@ export class HostClient {
         if (this.#ending) return;
         if (this.#place && Array.isArray(item)) this.#place.push(item);
         else if (this.#outbox.push(item) === 1) queueMicrotask(() => this.#flush());
-        this.#place = undefined;
+        if (!this.#isGrouping) this.#place = undefined;
+    }
+
+    /**
+     * Makes all that `action` posts count as one item.
+     * @type {<Result>(action: () => Result) => Result}
+     */
+    postTogether(action) {
+        this.#isGrouping = true;
+        try {
+            return action();
+        } finally {
+            [this.#isGrouping, this.#place] = [false, undefined];
+        }
     }
 
     /**

@@ -113,13 +113,21 @@ export class KeyValue extends Watchable {
     }
 
     /**
-     * Like `set`, but stores containers. If the key is absent, the value was made of `initial`.
-     * @type {(key: string, value: Item, initial: Value) => Promise<void>}
+     * Like `get`, for `setFrom`.
+     * @param {string} key
      */
-    async setFrom(key, value, initial) {
+    versionOf(key) {
+        return this.#reader.read(this.#pathOf(key));
+    }
+
+    /**
+     * Like `set`, but stores containers.
+     * @type {(key: string, value: Item, origin: import("./document.js").Origin) => Promise<void>}
+     */
+    async setFrom(key, value, { read, initial }) {
         checkKey(key);
         checkArgument(value !== undefined, "undefined is not a value; use null");
-        const origin = isContainer(value) && isContainer(initial) ? initial : undefined;
+        const origin = isContainer(value) ? { read, initial: isContainer(initial) ? initial : undefined } : {};
         await this.document.write(this.#reader, [[this.#pathOf(key), heldCopyOf(value), origin]]);
     }
 
@@ -163,7 +171,8 @@ export class KeyValue extends Watchable {
      * @param {string} key
      */
     isBeingDeleted(key) {
-        return this.#previews.has(key) ? !this.has(key) : this.document.entries.isBeingDeleted(key);
+        const preview = this.#previews.get(key);
+        return preview ? preview.value === undefined : this.document.entries.isBeingDeleted(key);
     }
 
     /**
@@ -175,6 +184,8 @@ export class KeyValue extends Watchable {
         const { entries } = this.document;
         const all = [...new Set([...entries.keys(), ...this.keys()])].map((key) => ({ key, seen: entries.get(key) }));
         this.#previews.clear();
+        this.document.forgetReads(this.isLoaded ? undefined : this.ready);
+
         // The caller of the deletion gets its error.
         if (this.isLoaded) entries.showDuring(deletion, all).catch(() => {});
         else this.catchUp();

@@ -8,6 +8,9 @@ const SEGMENT = /\/(~\{\w*\}|~\[\w*\])\//;
 const MARKED_SEGMENT = new RegExp(`^${MARKER}(~\\{\\w*\\}|~\\[\\w*\\])$`);
 const NOTE = /^(.*)\/~(next|at|from|moved|initial)$/s;
 
+/** The place of an item that does not show, because it is being removed or moved. */
+export const HIDDEN = "-";
+
 /** The stream in which a channel notes the deletions of nested CRDTs. */
 export const DELETED = "~deleted";
 

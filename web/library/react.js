@@ -74,14 +74,18 @@ export function useValue(source) {
  * @returns {[State, (next: State | ((current: State) => State)) => Promise<void>]}
  */
 export function useSharedState(room, key, initial) {
-    const fallback = useRef(initial).current;
-    // The component may change `initial` in place, and that change must count as an edit.
     const original = (useRef(/** @type {[Value] | null} */ (null)).current ??= [copyOf(initial)])[0];
-    const read = () => (room?.state.has(key) ? room.state.get(key) : fallback);
+    const renders = useMemo(() => new Renders(original), [room, key]);
+    const read = () => renders.valueFor(room?.state.versionOf(key));
     const set = useCallback(
         async (/** @type {Value} */ next) => {
             if (!room) throw new MeshError("closed", "the room has not been joined yet");
-            await room.state.setFrom(key, typeof next === "function" ? next(read()) : next, original);
+            const value = typeof next === "function" ? next(read()) : next;
+            const outdated = renders.outdatedSourceOf(value);
+            const storing = room.state.setFrom(key, value, { read: outdated, initial: original });
+            read();
+            if (!outdated) renders.forgetEarlier();
+            await storing;
         },
         [room, key],
     );
@@ -90,6 +94,88 @@ export function useSharedState(room, key, initial) {
         [room, key],
     );
     return [useWatched(state, read), set];
+}
+
+/** @typedef {{ version: import("./version.js").Version | undefined, value: Value, number: number }} Render */
+
+/**
+ * The values that a hook has returned. A handler that awaits still holds an outdated one, and has not seen the later.
+ */
+class Renders {
+    #initial;
+    /** @type {Render | undefined} */
+    #latest;
+    /** The number of the first that follows the hook's last write. To set an earlier one undoes that write. */
+    #first = 0;
+    /**
+     * No two renders share an object.
+     * @type {WeakMap<object, Render>}
+     */
+    #owners = new WeakMap();
+    /**
+     * The outdated one that the page has just read.
+     * @type {Render | undefined}
+     */
+    #touched;
+
+    /** @param {Value} initial */
+    constructor(initial) {
+        this.#initial = initial;
+    }
+
+    /** @param {Render["version"]} version */
+    valueFor(version) {
+        const former = this.#latest;
+        if (former && former.version === version) return former.value;
+        const value = version ? version.copy() : copyOf(this.#initial);
+        const render = (this.#latest = { version, value, number: (former?.number ?? 0) + 1 });
+        for (const object of objectsIn(value)) this.#owners.set(object, render);
+        if (former) this.#followReads(former);
+        return value;
+    }
+
+    forgetEarlier() {
+        this.#first = this.#latest?.number ?? 0;
+    }
+
+    /**
+     * Returns the render that a value was made of, unless that is the latest.
+     * @param {Value} value
+     */
+    outdatedSourceOf(value) {
+        const [touched, owners] = [this.#touched, Array.from(objectsIn(value), (object) => this.#owners.get(object))];
+        const source = owners.reduce(
+            (one, other) => ((other?.number ?? 0) > (one?.number ?? 0) ? other : one),
+            touched,
+        );
+        return source && source !== this.#latest && source.number >= this.#first ? source : undefined;
+    }
+
+    /**
+     * A copy of an empty array or of a flat object holds no object of its source, but making it reads these properties.
+     * @param {Render} render
+     */
+    #followReads(render) {
+        const { value } = render;
+        if (typeof value !== "object" || !Object.isExtensible(value) || ArrayBuffer.isView(value)) return;
+        const [first] = Object.keys(value);
+        const isArray = Array.isArray(value);
+        const names = isArray ? [first, "constructor", Symbol.iterator] : [first ?? Symbol("read")];
+        for (const name of names.filter((name) => name !== undefined)) {
+            let part = value[name];
+            const get = () => ((this.#touched = render), queueMicrotask(() => (this.#touched = undefined)), part);
+            const enumerable = name === first || !isArray;
+            Object.defineProperty(value, name, { get, set: (next) => (part = next), enumerable, configurable: true });
+        }
+    }
+}
+
+/** @type {(value: Value, found?: Set<object>) => Set<object>} */
+function objectsIn(value, found = new Set()) {
+    if (!value || typeof value !== "object" || ArrayBuffer.isView(value) || found.has(value)) return found;
+    found.add(value);
+    for (const part of Object.values(value)) objectsIn(part, found);
+    return found;
 }
 
 /** @param {Value} value */

@@ -120,9 +120,24 @@ export class Reader {
      * @param {Version} [earlier] What the page has made of an earlier version than the map had.
      */
     noteWrite(path, value, earlier) {
-        const sight = this.#sightAt(path, (above) => (above.wasMissing = false));
+        const sight = this.#sightAt(path);
+
         const state = !isDerived(value) ? "none" : earlier ? "earlier" : "current";
         Object.assign(sight, { time: ++this.#time, state, earlier }).children.clear();
+    }
+
+    /**
+     * Notes that the page has written at a path, in this way or another.
+     * @param {string[]} path
+     */
+    notePresence(path) {
+        /** @type {Sight | undefined} */
+        let sight = this.#root;
+        for (const name of path) if ((sight = sight?.children.get(name))) sight.wasMissing = false;
+    }
+
+    forget() {
+        this.#root = newSight();
     }
 
     /** @param {string} key */
@@ -130,15 +145,11 @@ export class Reader {
         return this.#isNested ? unescaped(key) : key;
     }
 
-    /**
-     * @param {string[]} path
-     * @param {(sight: Sight) => unknown} [visit]
-     */
-    #sightAt(path, visit) {
+    /** @param {string[]} path */
+    #sightAt(path) {
         return path.reduce((parent, name) => {
             const sight = parent.children.get(name) ?? newSight();
             parent.children.set(name, sight);
-            visit?.(sight);
             return sight;
         }, this.#root);
     }

@@ -1,5 +1,7 @@
+import { randomBytes } from "./keys.js";
 import { fromSplices, toSplices, transform } from "./operations.js";
 import { listDifference, wordDifference } from "./text-diff.js";
+import { isRepeated, mergeChanges } from "./text-merge.js";
 import { decodeValue, encodeValue, fromHex, isSame, toHex } from "./values.js";
 
 /** @typedef {import("./operations.js").Splice} Splice */
@@ -55,9 +57,8 @@ export class SequenceRepairs {
         );
     }
 
-    /** Notes that all present elements are initial content, which this page has just inserted. */
-    async noteSeed() {
-        const elements = this.#access.elements();
+    /** Notes that all elements are initial content, which this page has just inserted. */
+    async noteSeed(elements = this.#access.elements()) {
         this.#hasSeeded = true;
         const ends = await Promise.all([1, elements.length].map(this.#access.position));
         const seed = typeof elements === "string" ? elements : elements.map(keyOf);
@@ -65,7 +66,7 @@ export class SequenceRepairs {
     }
 
     /**
-     * Notes the words that an edit is about to replace.
+     * Notes the words that an edit is about to replace, or to delete with a blank.
      * @param {Splice[]} splices
      */
     noteWords(splices) {
@@ -74,9 +75,9 @@ export class SequenceRepairs {
         const starts = [];
         let growth = 0;
         for (const { index, removed, inserted } of splices) {
-            const old =
-                inserted && starts.length < WORD_COUNT ? before.slice(index - growth, index - growth + removed) : "";
-            for (const match of old.slice(0, WORD_COUNT).matchAll(/(?<!\S)\S/gu))
+            const old = before.slice(index - growth, index - growth + Math.min(removed, WORD_COUNT));
+            const counts = starts.length < WORD_COUNT && (inserted || /\s/.test(old));
+            for (const match of counts ? old.matchAll(/(?<!\S)\S/gu) : [])
                 starts.push([index - growth + match.index + match[0].length, inserted.slice(0, WORD_LENGTH)]);
             growth += inserted.length - removed;
         }
@@ -88,32 +89,41 @@ export class SequenceRepairs {
     }
 
     /**
-     * Keeps one of several replacements of one word, and stores the others as conflicts.
+     * Keeps the deletion of a word, or else one of its replacements, and stores the others as conflicts.
      * @param {string} position
      * @param {{ id: string, word: string }[]} rivals
      */
     async chooseWord(position, rivals) {
         await this.#access.ready;
-        const [winner, ...losers] = [...rivals].sort((one, other) => (one.id < other.id ? 1 : -1));
-        const isRepeated = (/** @type {string} */ word) => word === winner.word && !/\d/.test(word);
+        const sorted = [...rivals].sort((one, other) => (one.id < other.id ? 1 : -1));
+        const winner = sorted.find(({ word }) => !word) ?? sorted[0];
+        const losers = sorted.filter((rival) => rival !== winner && rival.word);
         const areNew = await Promise.all(
-            losers.map(({ id, word }) => this.#address.reportLoss(isRepeated(word) ? undefined : word, id + word)),
+            losers.map(({ id, word }) =>
+                this.#address.reportLoss(isRepeated(word, winner.word) ? undefined : word, id + word),
+            ),
         );
-        const open = [winner, ...losers.filter((_, index) => areNew[index])];
-        if (open.length === 1) return;
+        if (!areNew.includes(true)) return;
+        const open = [winner, ...losers.filter((_, index) => areNew[index])].filter(({ word }) => word);
+
         // The replacements stand side by side before the deleted word, unless somebody has edited them since.
         let end = await this.#access.locate(position);
         const text = this.#access.elements();
         /** @type {Splice[]} */
         const removals = [];
         for (open.sort((one, other) => other.word.length - one.word.length); open.length > 0; ) {
-            const [rival] = open.filter(({ word }) => word && end !== undefined && text.endsWith(word, end));
+            const [rival] = open.filter(({ word }) => end !== undefined && text.endsWith(word, end));
             if (!rival || end === undefined) return;
             open.splice(open.indexOf(rival), 1);
             end -= rival.word.length;
             if (rival !== winner) removals.push({ index: end, removed: rival.word.length, inserted: "" });
         }
         await Promise.all(removals.map((removal) => this.#access.apply([removal])));
+    }
+
+    /** @param {string[]} words Replacements that only this page knows of. */
+    async reportLost(words) {
+        await Promise.all(words.map((word) => this.#address.reportLoss(word, toHex(randomBytes(8)))));
     }
 
     /** If another device has stored the same initial content earlier, moves this one's edits into that copy. */
@@ -137,13 +147,17 @@ export class SequenceRepairs {
                 ? own.seed
                 : own.seed.map((/** @type {string} */ key) => decodeValue(fromHex(key)));
         /** @param {any} edited */
-        const changes = (edited) =>
-            fromSplices(typeof seed === "string" ? wordDifference(seed, edited) : listDifference(seed, edited, keyOf));
-        const others = elements.slice(0, start).concat(elements.slice(end));
-        const edits = toSplices(transform(changes(elements.slice(start, end)), changes(others), false));
+        const changes = (edited) => fromSplices(listDifference(seed, edited, keyOf));
+        const [copy, others] = [elements.slice(start, end), elements.slice(0, start).concat(elements.slice(end))];
+        const { splices: edits, lost } =
+            typeof seed === "string"
+                ? mergeChanges(seed, wordDifference(seed, copy), others)
+                : { splices: toSplices(transform(changes(copy), changes(others), false)), lost: [] };
         this.#hasFolded = true;
         await Promise.all([
             this.#notes.add({ of: this.#of, isFolded: true }),
+            this.reportLost(lost),
+
             this.#access.apply([{ index: start, removed: end - start, inserted: "" }]),
             this.#access.apply(edits),
         ]);

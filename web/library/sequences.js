@@ -4,10 +4,11 @@ import { splitsCharacter } from "./diff.js";
 import { checkArgument, checkedOptions } from "./errors.js";
 import { History } from "./history.js";
 import { isItemMark, losingUpdates, move, placeAt, removal, rowChanges, rowsOf, update } from "./list-items.js";
-import { applySplices, compose, fromSplices, OperationQueue, toSplices, transform } from "./operations.js";
+import { applySplices, compose, fromSplices, OperationQueue, toSplices } from "./operations.js";
 import { SequenceRepairs } from "./sequence-repairs.js";
-import { textDifference, wordDifference } from "./text-diff.js";
+import { wordDifference } from "./text-diff.js";
 import { bindField } from "./text-field.js";
+import { mergeChanges } from "./text-merge.js";
 import { checkName, decodeValue, encodeValue, isPlainObject } from "./values.js";
 import { isInWatcher, Watchable } from "./watchable.js";
 
@@ -292,19 +293,20 @@ export class Sequence extends Watchable {
      * @protected
      * @param {Splice[]} splices
      * @param {object} [origin]
-     * @param {() => Promise<unknown> | undefined} [note] Runs just before the edit.
+     * @param {{ before?: () => Promise<unknown> | undefined, after?: () => Promise<unknown> }} notes
+
      * @returns {Promise<any> | undefined}
      */
-    send(splices, origin, note) {
+    send(splices, origin, { before, after } = {}) {
         const changes = splices.filter(({ removed, inserted }) => removed > 0 || inserted.length > 0);
         if (changes.length === 0) return this.#lastWrite;
         this.#address.checkWritable();
-        const initial = this.#storeInitial();
+        const [initial, first, write, last] = this.#host.postTogether(
+            () => /** @type {const} */ ([this.#storeInitial(), before?.(), this.#post(changes), after?.()]),
+        );
         if (initial) this.#host.trackRepair(initial);
-        const noting = note?.();
-        const write = this.#post(changes);
         this.#apply(changes, origin !== REPAIR, origin, write);
-        return noting ? Promise.all([write, this.#host.track(noting)]) : write;
+        return first || last ? Promise.all([write, this.#host.track(Promise.all([first, last]))]) : write;
     }
 
     /** @param {Splice[]} splices */
@@ -481,6 +483,12 @@ export class SharedText extends Sequence {
      * @type {string | undefined}
      */
     #draft;
+    /**
+     * The last `set` with a base. A form that saves again has made its text of that one.
+     * @type {{ base: string, text: string } | undefined}
+     */
+    #saved;
+
     #isNested;
 
     /** @param {Address} address */
@@ -488,8 +496,11 @@ export class SharedText extends Sequence {
         super(address, "text", "", TEXT_CODEC);
         this.#isNested = address.names.length > 1;
         this.editor.follow((change, before) => {
-            if (change.local && before === this.#draft) this.#draft = undefined;
-            if (change.local && before === this.#seen) this.#seen = applySplices(before, [change]);
+            if (before === this.#saved?.base) this.#saved = undefined;
+            // Until the text is loaded, this page's deletion of a key above it comes from the core.
+            if (!change.local && this.isLoaded) return;
+            if (before === this.#draft) this.#draft = undefined;
+            if (before === this.#seen) this.#seen = applySplices(before, [change]);
         });
     }
 
@@ -540,21 +551,22 @@ export class SharedText extends Sequence {
         checkName(base ?? "", "the base");
         await this.inOrder(() => {
             const { current } = this;
+            const isSavedAgain = base !== current && base === this.#saved?.base;
             const [latest, draft] = [
-                base ?? this.#seen ?? current,
+                (isSavedAgain ? this.#saved?.text : base) ?? this.#seen ?? current,
                 base === undefined && caret === undefined && this.#draft,
             ];
-            const [{ origin, splices }] = [latest, ...(draft && draft !== latest ? [draft] : [])]
-                .map((origin) => ({ origin, splices: wordDifference(origin, text, caret) }))
-                .sort((one, other) => sizeOf(one.splices) - sizeOf(other.splices));
-            const isFirst = !current && text && caret === undefined && !this.#isNested && !this.repairs.isSeeded;
+            const [{ origin, changes }] = [latest, ...(draft && draft !== latest ? [draft] : [])]
+                .map((origin) => ({ origin, changes: wordDifference(origin, text, caret) }))
+                .sort((one, other) => sizeOf(one.changes) - sizeOf(other.changes));
+            const isFirst = !current && !origin && caret === undefined && !this.#isNested && !this.repairs.isSeeded;
             [this.#seen, this.#draft] = [text, origin === latest ? undefined : text];
-            const arrived = origin === current ? [] : textDifference(origin, current);
-            const write = this.#replace(toSplices(transform(fromSplices(splices), fromSplices(arrived), false)));
-            return Promise.all([
-                write,
-                isFirst && this.current === text && this.editor.host.track(this.repairs.noteSeed()),
-            ]);
+            const { splices, lost } = mergeChanges(origin, changes, current);
+            const write = this.#replace(splices, isFirst ? () => this.repairs.noteSeed(text) : undefined);
+            this.#saved = base === undefined ? undefined : { base, text };
+            return lost.length > 0
+                ? Promise.all([write, this.editor.host.track(this.repairs.reportLost(lost))])
+                : write;
         });
     }
 
@@ -568,9 +580,12 @@ export class SharedText extends Sequence {
         return bindField(this, this.editor, field);
     }
 
-    /** @param {Splice[]} splices */
-    #replace(splices) {
-        return this.send(splices, undefined, () => this.repairs.noteWords(splices));
+    /**
+     * @param {Splice[]} splices
+     * @param {() => Promise<unknown>} [after]
+     */
+    #replace(splices, after) {
+        return this.send(splices, undefined, { before: () => this.repairs.noteWords(splices), after });
     }
 }
 

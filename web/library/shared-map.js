@@ -16,8 +16,6 @@ import { fromUTF8 } from "./values.js";
  */
 export class SharedMap extends KeyValue {
     #address;
-    /** @type {Set<string>} */
-    #keysWithoutValue = new Set();
     /** @type {Entries | undefined} */
     #entries;
     /**
@@ -59,22 +57,22 @@ export class SharedMap extends KeyValue {
         const toEdit = (write, { key, bytes } = write) =>
             bytes || !isTopKey(key)
                 ? [[key], "write", bytes, write]
-                : [[], "clear", key, write, this.#keysWithoutValue.has(key)];
+                : [[], "clear", key, write, this.document.keysWithoutValue.has(key)];
         return this.#address.edit(writes.filter(({ key }) => !isNote(key)).map((write) => toEdit(write)));
     }
 
     /** @param {Entries} entries */
     #receive(entries) {
-        const [address, before] = [this.#address, [...this.#keysWithoutValue]];
+        const [address, before] = [this.#address, [...this.document.keysWithoutValue]];
         [this.#entries, this.#hasNewNotes] = [entries, false];
         if (address.names.length > 1) address.deletions.note(address, [this.current, before]);
-        this.#keysWithoutValue = new Set(entries.filter(([, bytes]) => !bytes).map(([key]) => fromUTF8(key)));
+        this.document.keysWithoutValue = new Set(entries.filter(([, bytes]) => !bytes).map(([key]) => fromUTF8(key)));
         const { revision } = this.document.tree;
         this.document.entries.confirm(
             [...this.#notes, ...entries].map(([key, bytes]) => [fromUTF8(key), bytes ?? undefined]),
             true,
         );
-        const hasOtherKeys = JSON.stringify([...this.#keysWithoutValue]) !== JSON.stringify(before);
+        const hasOtherKeys = JSON.stringify([...this.document.keysWithoutValue]) !== JSON.stringify(before);
         if (hasOtherKeys && revision === this.document.tree.revision) this.document.touch();
         this.markLoaded();
     }
@@ -84,12 +82,12 @@ export class SharedMap extends KeyValue {
      * @param {string} key
      */
     has(key) {
-        return super.has(key) || (this.#keysWithoutValue.has(key) && !this.isBeingDeleted(key));
+        return super.has(key) || (this.document.keysWithoutValue.has(key) && !this.isBeingDeleted(key));
     }
 
     /** The keys that have a value or hold another CRDT. */
     keys() {
-        const others = [...this.#keysWithoutValue].filter((key) => !this.isBeingDeleted(key));
+        const others = [...this.document.keysWithoutValue].filter((key) => !this.isBeingDeleted(key));
         return [...new Set([...super.keys(), ...others])].sort();
     }
 

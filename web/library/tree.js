@@ -1,4 +1,4 @@
-import { childKey, escaped, isArraySegment, parseKey, segmentIn } from "./layout.js";
+import { childKey, escaped, HIDDEN, isArraySegment, parseKey, segmentIn } from "./layout.js";
 import { LegacyValues } from "./legacy-values.js";
 import { decodeValue, fromUTF8 } from "./values.js";
 import { Version } from "./version.js";
@@ -145,7 +145,8 @@ export class Tree {
         const [children, places] = [new Map(), new Map()];
         for (const [name, child] of inOrder(branch, segment)) {
             const [version, { at, from }] = [this.#versionOf(child), child.notes];
-            if (!version || (from && (this.#tops.get(from)?.notes.moved ?? child.key) !== child.key)) continue;
+            if (!version || at === HIDDEN) continue;
+            if (from && (this.#tops.get(from)?.notes.moved ?? child.key) !== child.key) continue;
             children.set(name, version);
             if (at) places.set(name, at);
         }

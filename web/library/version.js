@@ -1,6 +1,6 @@
 import { childKey, isArraySegment, markerOf, nameFor, segmentFor, segmentIn } from "./layout.js";
 import { firstPlace } from "./places.js";
-import { checkName, decodeValue, encodeValue, isContainer, textOf } from "./values.js";
+import { checkName, decodeValue, encodeValue, field, isContainer, textOf } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 
@@ -26,7 +26,7 @@ export class Version {
      * @param {string} key
      * @param {Uint8Array} bytes
      * @param {Map<string, Version>} [children] The fields by name, or the items by id and in their order.
-     * @param {Map<string, string>} [places] Those of the items that were moved; the place of any other is its id.
+     * @param {Map<string, string>} [places] Those of the items whose place is not their name.
      */
     constructor(key, bytes, children, places) {
         this.key = key;
@@ -37,7 +37,8 @@ export class Version {
     }
 
     /**
-     * Returns a new value as it is stored. Every device gives the items of equal arrays the same ids.
+     * Returns a new value as it is stored. Every device gives the same name to an item with the same `id`, or else
+     * with the same index and value.
      * @param {string} key
      * @param {Value} value
      * @returns {Version}
@@ -45,17 +46,24 @@ export class Version {
     static of(key, value, generation = "") {
         if (!isContainer(value)) return new Version(key, encodeValue(value));
         const segment = segmentFor(Array.isArray(value), generation);
-        /** @type {Map<string, Version>} */
-        const children = new Map();
+        /** @type {[Map<string, Version>, Map<string, string>]} */
+        const [children, places] = [new Map(), new Map()];
         for (const [index, item] of Array.isArray(value) ? value.entries() : []) {
-            const id = firstPlace(index, nameFor(textOf(item) ?? ""));
-            children.set(id, Version.ofItem(childKey(key, segment, id), item));
+            const id = textOf(field(item, "id"));
+            const own = id && firstPlace(-1, nameFor(id));
+            const hasID = own && !children.has(own);
+            const place = firstPlace(index, nameFor((hasID ? id : textOf(item)) ?? ""));
+            const name = hasID ? own : place;
+            // What two devices put into the arrays of one item must merge.
+            const make = hasID && Object.values(item).some(isContainer) ? Version.of : Version.ofItem;
+            children.set(name, make(childKey(key, segment, name), item));
+            if (hasID) places.set(name, place);
         }
         for (const name of Array.isArray(value) ? [] : Object.keys(value).sort()) {
             checkName(name, "a key");
             if (value[name] !== undefined) children.set(name, Version.of(childKey(key, segment, name), value[name]));
         }
-        return new Version(key, markerOf(segment), children);
+        return new Version(key, markerOf(segment), children, places);
     }
 
     /**

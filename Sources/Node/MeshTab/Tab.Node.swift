@@ -131,7 +131,7 @@ extension Tab {
                 stepNetwork(.tick)
                 stepServices(.tick)
                 tick += 1
-                if tick % Tab.Delivery.probeTicks == 0 { askForConfirmations() }
+                if tick % Tab.Delivery.probeTicks == 0, needsConfirmations { askForConfirmations() }
                 reportClocks()
                 sendBeaconIfDue()
             case .timer(.channels(let timer)): stepChannels(.timer(timer))

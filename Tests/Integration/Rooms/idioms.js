@@ -20,8 +20,8 @@ const OTHER_VERBS = ["tick", "tick", "rename", "count", "shift"];
 async function load(file) {
     const url = pathToFileURL(file);
     const react = `let refs, next;
-        const useCallback = (callback) => callback, useMemo = (make) => make(), useSyncExternalStore = (_, read) => read(),
-            useRef = (current) => (refs[next++] ??= { current });
+        const useCallback = (callback) => callback, useSyncExternalStore = (_, read) => read(),
+            useRef = (current) => (refs[next++] ??= { current }), useMemo = (make) => (refs[next++] ??= make());
         export const component = (render, own = []) => () => (([refs, next] = [own, 0]), render());`;
     const source = readFileSync(new URL("react.js", url), "utf8");
     const hooks = source.replace(/import .* from "react";/, react).replace('from "./index.js"', `from "${url}"`);

@@ -13,9 +13,9 @@ export const tests = {
         });
         assert.deepEqual(
             await observer.run(async () => {
-                const state = (window.state = await (await window.load("mesh-room")).observe(
-                    window.room.channel("doc").map("app"),
-                ));
+                const state = (window.state = await (
+                    await window.load("mesh-room")
+                ).observe(window.room.channel("doc").map("app")));
                 state.users = { ada: { age: 35 }, "a/b": {} };
                 state.users.ada.age++;
                 state.chats = [{ text: "hi" }];
@@ -140,6 +140,7 @@ export const tests = {
             const { createElement, StrictMode } = window.React;
             function App({ link }) {
                 const { room, error, peers } = useRoom(link);
+                [window.joined, window.useShared] = [room, useSharedState];
                 const [score, setScore] = useSharedState(room, "score", { points: 10 });
                 const likes = useValue(room?.channel("doc").counter("likes"));
                 const onClick = () => [1, 2].forEach(() => setScore(({ points }) => ({ points: points + 1 })));
@@ -159,6 +160,49 @@ export const tests = {
         await other.untilEqual(() => window.room.state.value, { score: { points: 12 } });
         await other.run(() => window.room.channel("doc").counter("likes").add(3));
         await page.untilEqual(text, "<b>Ada</b> 12 3");
+
+        // A handler that has awaited holds the values of an earlier render.
+        const starts = { none: [], words: ["a"], items: [{ id: 1 }], fields: {}, flat: { a: 1 } };
+        await page.run((starts) => {
+            function Shared({ room }) {
+                const entries = Object.entries(starts).map(([key, start]) => [key, window.useShared(room, key, start)]);
+                window.latest = Object.fromEntries(entries);
+                window.outdated ??= window.latest;
+                return null;
+            }
+            const root = window.ReactDOM.createRoot(document.createElement("div"));
+            root.render(window.React.createElement(Shared, { room: window.joined }));
+        }, starts);
+        await page.until(() => window.outdated);
+        await page.run(() => void (window.prepared = [...window.outdated.items[0], { id: 3 }]));
+        await other.run(() =>
+            window.room.state.initialize({
+                none: ["theirs"],
+                words: ["a", "theirs"],
+                items: [{ id: 1 }, { id: 2 }],
+                fields: { theirs: 1 },
+                flat: { a: 2, theirs: 1 },
+            }),
+        );
+        await page.until(() => Object.values(window.latest).every(([value]) => /theirs|2/.test(JSON.stringify(value))));
+        await page.run(async () => {
+            const { none, words, items, fields, flat } = window.outdated;
+            for (const [value, set] of [none, words]) await set([...value, "mine"]);
+            for (const [value, set] of [fields, flat]) await set({ ...value, mine: 1 });
+            await items[1](window.prepared);
+        });
+        const sorted = (keys) =>
+            keys.map((key) => {
+                const value = window.room.state.get(key);
+                return Array.isArray(value) ? value.map((item) => item.id ?? item).sort() : value;
+            });
+        await other.untilEqual(`() => (${sorted})(${JSON.stringify(Object.keys(starts))})`, [
+            ["mine", "theirs"],
+            ["a", "mine", "theirs"],
+            [1, 2, 3],
+            { mine: 1, theirs: 1 },
+            { a: 2, mine: 1, theirs: 1 },
+        ]);
 
         await page.run(() => window.render("not a link"));
         await page.untilEqual(text, "bad-link");

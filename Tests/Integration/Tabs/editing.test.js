@@ -165,11 +165,16 @@ export const tests = {
         const left = await tab.run(async () => {
             const map = window.room.channel("doc").map("map");
             const card = await (await window.load("mesh-room")).chain(map).get("card").put({ title: "a" });
-            await Promise.all(["card/first", "card/second"].map((key) => map.text(key).set("secret")));
+            const texts = ["card/first", "card/second", "card/third"].map((key) => map.text(key));
+            const view = () => [map.keys(), ...texts.map(({ value }) => value)];
+            await Promise.all(texts.map((text) => text.set("secret")));
             await Promise.all([map.delete("card/first"), card.get("second").delete()]);
-            return [map.keys(), map.text("card/first").value, map.text("card/second").value];
+            return [view(), await card.delete().then(view)];
         });
-        assert.deepEqual(left, [["card", "card/title"], "", ""]);
+        assert.deepEqual(left, [
+            [["card", "card/third"], "", "", "secret"],
+            [[], "", "", ""],
+        ]);
     },
 
     async "CodeMirror shares the editor's document and cursors, and undoes only its own edits"(t) {

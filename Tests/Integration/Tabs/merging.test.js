@@ -140,6 +140,44 @@ export const tests = {
         }
     },
 
+    async "two changes of one word make no third, however they meet"(t) {
+        const base = "meet on Monday at ten";
+        const [friday, tuesday, without] = ["Friday ", "Tuesday ", ""].map((day) => base.replace("Monday ", day));
+        const pairs = [
+            [friday, tuesday],
+            [without, tuesday],
+            [friday, without],
+            [friday, friday],
+        ];
+        const ways = ["apart", "from a form", "from initial content"];
+        const { docs, meet, lost } = await devices(t);
+        const cases = ways.flatMap((way) => pairs.map((pair) => ({ way, pair, name: `${way} ${pair}` })));
+        const each = (side, act) => Promise.all(cases.map((one) => act(docs[side].text(one.name), one)));
+        await each(0, (text, { way }) => way !== ways[2] && text.set(base));
+        await meet();
+        await each(0, (text, { way, pair }) => way === ways[1] && text.set(pair[0]));
+        await meet();
+        for (const side of [0, 1]) await each(side, (text) => text.initialize(base));
+        await each(0, (text, { pair }) => text.set(pair[0]));
+        await each(1, (text, { pair }) => text.set(pair[1], { base }));
+        await meet();
+        const conflicts = Object.fromEntries(await lost());
+        for (const { name, pair } of cases) {
+            const [{ value }, other] = docs.map((doc) => doc.text(name));
+            assert.ok(value === other.value && pair.includes(value), `${name}: ${value}`);
+            assert.equal(conflicts[name], pair.find((text) => text !== value)?.match(/\w+day/)?.[0], name);
+        }
+    },
+
+    async "a form saves again over the same base"(t) {
+        const text = (await devices(t)).docs[0].text("body");
+        await text.set("hello");
+        for (const draft of ["hello world", "hello world", "goodbye world", "hello", "hello again"]) {
+            await text.set(draft, { base: "hello" });
+            assert.equal(text.value, draft);
+        }
+    },
+
     async "setting a text keeps what has arrived since it was read"(t) {
         const { docs, meet } = await devices(t);
         const [hers, his] = docs.map((doc) => doc.text("body"));

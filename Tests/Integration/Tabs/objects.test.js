@@ -58,6 +58,9 @@ async function play(t, cases) {
     }
 }
 
+const move = (from, index, to, place) => to.splice(place, 0, ...from.splice(index, 1));
+const column = (id, ...cards) => ({ id, cards });
+
 const hasAll =
     (...items) =>
     (found, conflicts) =>
@@ -93,6 +96,16 @@ export const tests = {
                 (s) => ((s.v = [A, B, C]), s.v.pop(), (s.v[0].done = true)),
                 async (s) => (s.v ??= await sleep(5, [A, B, C])),
                 [todo("a", DONE), B],
+            ],
+            [
+                undefined,
+                (s) => (s.v = [column(1, A), column(2)]),
+                (s) => (s.v = [column(2, B)]),
+                (columns, lost) =>
+                    hasAll("1 a", "2 b")(
+                        columns.map(({ id, cards }) => `${id} ${cards[0]?.title}`),
+                        lost,
+                    ),
             ],
             [undefined, (s) => (s.v = [1]), (s) => (s.v = { a: 1 }), [1], ["v", { a: 1 }]],
             [undefined, (s) => (s.v = (s.v ?? 0) + 5), (s) => (s.v = (s.v ?? 0) + 5), 5, ["v", 5]],
@@ -139,6 +152,35 @@ export const tests = {
                 ([{ tags }], lost) => hasAll("a", "b")(tags, lost),
             ],
             [[], (s) => s.v.push({ id: 1, n: "a" }), (s) => s.v.push({ id: 1, n: "b" }), (items) => items.length === 2],
+        ]),
+
+    "an item that is removed and added again has moved": (t) =>
+        play(t, [
+            [[A, B], (s) => (s.v[0].done = true), (s) => move(s.v, 0, s.v, 1), [B, todo("a", DONE)]],
+            [[A, B], (s) => (s.v[0].title = "z"), (s) => ((s.v[0].title += ""), move(s.v, 0, s.v, 1)), [B, todo("z")]],
+            [[A, B], (s) => move(s.v, 0, s.v, 1), (s) => s.v.shift(), [B]],
+            [[A, B], (s) => s.v.shift(), (s) => move(s.v, 0, s.v, 1), [B]],
+            [["p", "q", "r"], (s) => move(s.v, 2, s.v, 0), (s) => move(s.v, 2, s.v, 0), ["r", "p", "q"]],
+            [
+                [column(1, A), column(2)],
+                (s) => move(s.v[0].cards, 0, s.v[1].cards, 0),
+                (s) => move(s.v, 0, s.v, 1),
+                [column(2, A), column(1)],
+            ],
+            [
+                { a: ["x"], b: [], c: [] },
+                (s) => move(s.v.a, 0, s.v.b, 0),
+                (s) => move(s.v.a, 0, s.v.c, 0),
+                { a: [], b: ["x"], c: [] },
+                ["v/c/-", "x"],
+            ],
+            [
+                { a: [{ id: 1 }], b: [], c: [] },
+                (s) => ((s.v.b = copy(s.v.a)), (s.v.a = [])),
+                (s) => (s.v.c.push({ ...s.v.a[0] }), s.v.a.pop()),
+                { a: [], b: [{ id: 1 }], c: [] },
+                ["v/c/-", { id: 1 }],
+            ],
         ]),
 
     "a write that cannot stay is a conflict until it is dismissed": (t) =>

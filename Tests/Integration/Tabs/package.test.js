@@ -23,10 +23,9 @@ export const tests = {
     async "the downloads stay within their budgets"(t) {
         const [{ link }, { requests }] = [await t.hub(), await t.site()];
         for (const [entry, budget] of [
-            // Its size without the rules for merging defaults, for which better packing has paid.
-            ["mesh-room/channels", 407_643],
-            // 1 % over its measured size.
-            ["mesh-room", 735_000 * 1.01],
+            // 1 % over their measured sizes.
+            ["mesh-room/channels", 412_500 * 1.01],
+            ["mesh-room", 743_000 * 1.01],
         ]) {
             requests.length = 0;
             await t.tab("chromium", link, { entry });

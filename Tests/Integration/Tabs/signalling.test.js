@@ -98,16 +98,20 @@ export const tests = {
     async "sync() waits for the peers of a new tab, exchanges channels and state, and says what is missing"(t) {
         const hub = await t.hub();
         const first = await t.tab("chromium", hub.link);
-        const write = async (value) => {
+        const write = async (value, options) => {
             window.room.channel("doc").log("log").append(value);
             window.room.channel(`only ${value}`).counter("count").add();
             window.room.state.set(value, 1);
-            const peers = await window.room.sync({ timeout: 90_000, channels: [window.room.channel("doc")] });
+            const peers = await window.room.sync({
+                ...options,
+                timeout: 90_000,
+                channels: [window.room.channel("doc")],
+            });
             const log = window.room.channel("doc").log("log");
             await log.ready;
             return [peers, log.value.map(({ value }) => value), Object.keys(window.room.state.value).sort()];
         };
-        assert.deepEqual(await first.run(write, "a"), [[], ["a"], ["a"]]);
+        assert.deepEqual(await first.run(write, "a", { peers: 0 }), [[], ["a"], ["a"]]);
         const second = await t.tab("chromium", hub.link, { host: "127.0.0.1" });
         assert.deepEqual(await second.run(write, "b"), [[first.id], ["a", "b"], ["a", "b"]]);
         // The peer has not opened the other channel.

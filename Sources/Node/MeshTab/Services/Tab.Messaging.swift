@@ -289,14 +289,19 @@ extension Tab {
             _ input: Input<Broadcast.Node>, for sending: Call? = nil, _ context: inout ServiceContext
         ) {
             let call = sending?.id ?? 0
-            var isSent = false
+                        var isSent = false
+            // The frame of a broadcast, which is the same for all peers.
+            var shared: Room.Frame?
+
             for effect in Tab.effects(of: &broadcast, input, at: context.now) {
                 switch effect {
                 case .send(let message, to: let peer):
                     guard isOwn(message, to: peer), inbox?.withholds(message, to: peer) != true,
                         !context.network.blocked.contains(peer)
                     else { continue }
-                    context.effects.append(.send(Self.frame(.broadcast, Room.encode(message)), to: peer))
+                                        let frame = shared ?? Self.frame(.broadcast, Room.encode(message))
+                    if case .broadcast = message { shared = frame }
+                    context.effects.append(.send(frame, to: peer))
                 case .setTimer(let timer, at: let time):
                     context.effects.append(.setTimer(.broadcast, UInt16(timer.rawValue), at: time))
                 case .cancelTimer(let timer): context.effects.append(.cancelTimer(.broadcast, UInt16(timer.rawValue)))

@@ -1,2 +1,2 @@
 // Debian's React is a script, and the library imports a module.
-export const { useCallback, useEffect, useRef, useState, useSyncExternalStore } = window.React;
+export const { useCallback, useEffect, useMemo, useRef, useState, useSyncExternalStore } = window.React;

@@ -137,9 +137,9 @@ extension Room.Network {
 
     private mutating func notePong(sentAt time: Instant, on number: UInt32) {
         guard time <= now, time > now - settings.linkTimeout else { return }
-        // Report only a marked change, so that an idle room causes no events.
-        let (sample, margin) = (now - time, Interval.milliseconds(5))
-        if let known = connections[number]?.roundTrip, sample < known * 2 + margin, known < sample * 2 + margin {
+        // Report only a marked change, so that an idle room causes no events. A busy device delays single pings.
+        let (sample, rise, fall) = (now - time, Interval.milliseconds(50), Interval.milliseconds(5))
+        if let known = connections[number]?.roundTrip, sample < known * 2 + rise, known < sample * 2 + fall {
             return
         }
         connections[number]?.roundTrip = sample
