@@ -104,7 +104,7 @@ export class Chain {
     on(listener) {
         /** @type {import("./version.js").Version | undefined | null} */
         let last = null;
-        return this.#map.subscribe(() => {
+        return this.#map.onChange(() => {
             const [before, version] = [last, this.#reader.read(this.#storedPath())];
             last = version;
             if (before === null || (before !== version && !isSame(before?.content, version?.content)))

@@ -4,7 +4,7 @@ import { matchItems, unmovedItems } from "./item-matching.js";
 import { childKey, HIDDEN, isArraySegment, isTopKey, nameFor, parseKey, segmentFor } from "./layout.js";
 import { placeBetween } from "./places.js";
 import { checkName, encodeValue, field, fromUTF8, isContainer, isRelative, isSame, textOf, toUTF8 } from "./values.js";
-import { Version } from "./version.js";
+import { origins, Version } from "./version.js";
 
 /** @typedef {import("./values.js").Value} Value */
 /** @typedef {NonNullable<Version["opened"]>} Container */
@@ -203,10 +203,12 @@ export class Change {
             this.note(item.key, "at", place, places.get(id));
             places.set(id, place);
         }
+        // A new value may be refused later, which must also undo the removals.
+        const hides = manner.moves && values.every((value, at) => matches[at] !== undefined || origins.get(value));
         for (const [index, item] of items.entries()) {
             if (kept.has(index)) continue;
             this.removals.push(item);
-            const hides = manner.moves && !kept.has(undefined);
+
             if (hides) this.hidden.push(item);
             else this.assign(item.key, item, undefined);
             if (hides || !this.#entries.get(item.key))

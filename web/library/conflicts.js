@@ -138,7 +138,8 @@ export async function listConflicts(stored, place, maps) {
         const [name, dismiss] = [JSON.stringify([names, id]), () => place.dismiss(names, id)];
         if (id && note !== "moved" && (note || segmentIn(bytes ?? undefined))) continue;
         if (steps.length === 0 && !note) {
-            if (id) add(name, names, bytes ? decodeValue(bytes) : undefined, dismiss);
+            // The deletion of an earlier library's part has lost only to a write that is listed itself.
+            if (id && (bytes || !key.includes("/~"))) add(name, names, bytes ? decodeValue(bytes) : undefined, dismiss);
             continue;
         }
         const map = place.open(above);

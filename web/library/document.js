@@ -1,6 +1,6 @@
 import { Change } from "./change.js";
 import { Entries } from "./entries.js";
-import { escaped } from "./layout.js";
+import { escaped, unescaped } from "./layout.js";
 import { Moves } from "./moves.js";
 import { Reader } from "./reader.js";
 import { Tree } from "./tree.js";
@@ -40,7 +40,6 @@ export class MapDocument {
     /** @type {Promise<void> | undefined} */
     #lastWrite;
     #moves = new Moves();
-    #isBeingCleared = false;
 
     #store;
     #report;
@@ -89,7 +88,8 @@ export class MapDocument {
 
             for (const [index, [path, value]] of assignments.entries()) {
                 reader.noteWrite(path, value, results[index]);
-                for (const each of this.#readers) each.notePresence(path);
+                for (const each of this.#readers)
+                    for (const names of [path, path[0].split("/").map(unescaped)]) each.notePresence(names);
             }
 
             return storing;
@@ -146,12 +146,14 @@ export class MapDocument {
 
     /**
      * Follows the page's deletion of a key above, after which nothing that it has read is a basis.
-     * @param {Promise<unknown>} [arriving] Until then, the deletion comes from the core like a peer's.
+     * @type {(deletion: Promise<unknown>, keys: string[]) => void}
      */
-    forgetReads(arriving) {
+    clearDuring(deletion, keys) {
+        const { entries } = this;
+        const all = [...new Set([...entries.keys(), ...keys])].map((key) => ({ key, seen: entries.get(key) }));
         for (const reader of this.#readers) reader.forget();
-        this.#isBeingCleared = arriving !== undefined;
-        arriving?.catch(() => {}).then(() => (this.#isBeingCleared = false));
+        // The caller of the deletion gets its error.
+        entries.showDuring(deletion, all).catch(() => {});
     }
 
     /** Reports a change that no value shows. */
@@ -162,8 +164,7 @@ export class MapDocument {
 
     /** @type {(changes: import("./entries.js").Entry[], isOwn: boolean) => void} */
     #apply(changes, isOwn) {
-        if (!isOwn && !this.#isBeingCleared)
-            for (const reader of this.#readers) for (const [key] of changes) reader.keep(key);
+        if (!isOwn) for (const reader of this.#readers) for (const [key] of changes) reader.keep(key);
         for (const [key, bytes] of changes) this.tree.store(key, bytes);
         this.#report();
     }

@@ -53,6 +53,8 @@ export class HostClient {
     /** The id of the node, once it is ready. */
     id = "";
     isReader = false;
+    /** Whether an action has its turn. */
+    isInTurn = false;
 
     /** @param {Port} port */
     constructor(port) {
@@ -271,11 +273,12 @@ export class HostClient {
         /** @type {Item[]} */
         const items = [];
         let count = 0;
+        this.isInTurn = true;
         for (; turns[count]?.owner === turns[0].owner; count++) {
             this.#place = items;
             turns[count].run();
         }
-        this.#place = undefined;
+        [this.#place, this.isInTurn] = [undefined, false];
         turns.splice(0, count);
         this.#turnCount -= count;
         this.#flush(items);

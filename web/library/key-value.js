@@ -162,7 +162,7 @@ export class KeyValue extends Watchable {
      * Like `watch`, for code that reads by itself.
      * @param {() => void} listener
      */
-    subscribe(listener) {
+    onChange(listener) {
         return super.watch(() => listener());
     }
 
@@ -181,14 +181,10 @@ export class KeyValue extends Watchable {
      * @param {Promise<unknown>} deletion
      */
     clearDuring(deletion) {
-        const { entries } = this.document;
-        const all = [...new Set([...entries.keys(), ...this.keys()])].map((key) => ({ key, seen: entries.get(key) }));
+        const clear = () => this.document.clearDuring(deletion, this.keys());
         this.#previews.clear();
-        this.document.forgetReads(this.isLoaded ? undefined : this.ready);
-
-        // The caller of the deletion gets its error.
-        if (this.isLoaded) entries.showDuring(deletion, all).catch(() => {});
-        else this.catchUp();
+        if (this.isLoaded) clear();
+        else this.catchUp(clear);
     }
 
     #report() {

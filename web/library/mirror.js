@@ -62,7 +62,8 @@ export class Mirror {
         if (!container) return;
 
         this.#slots.set(target, (this.#slots.get(target) ?? new Set()).add(slot));
-        origins.set(target, container.key);
+        // In the middle of a swap an item has two places, and remains the first.
+        if (this.#slots.get(target)?.size === 1) origins.set(target, container.key);
         this.#updateChildren(slot, container, fits ? written : undefined, isOwn);
     }
 
@@ -117,5 +118,7 @@ export class Mirror {
     /** @type {(slot: Slot, isOwn: boolean) => void} */
     #unlink(slot, isOwn) {
         if (this.#slots.get(slot.value)?.delete(slot) && !isOwn) this.dropped.add(slot.value);
+        const [remaining] = this.#slots.get(slot.value) ?? [];
+        if (remaining?.key) origins.set(slot.value, remaining.key);
     }
 }

@@ -137,10 +137,14 @@ export class Watchable {
     /**
      * Delays `ready` until the value shows the earlier calls.
      * @protected
+     * @param {() => void} action Runs after the call that is being made, and before any later one.
      */
-    catchUp() {
+    catchUp(action = () => {}) {
+        const isInTurn = this.#host?.isInTurn;
+        if (isInTurn) action();
+
         // It fails only if the room has closed, which `ready` reports.
-        this.#host?.inTurn(this, async () => {}).catch(() => {});
+        this.#host?.inTurn(this, async () => isInTurn || action()).catch(() => {});
     }
 
     /**

@@ -59,6 +59,7 @@ async function play(t, cases) {
 }
 
 const move = (from, index, to, place) => to.splice(place, 0, ...from.splice(index, 1));
+const swap = (items, one, other) => ([items[one], items[other]] = [items[other], items[one]]);
 const column = (id, ...cards) => ({ id, cards });
 
 const hasAll =
@@ -159,6 +160,14 @@ export const tests = {
             [[A, B], (s) => (s.v[0].done = true), (s) => move(s.v, 0, s.v, 1), [B, todo("a", DONE)]],
             [[A, B], (s) => (s.v[0].title = "z"), (s) => ((s.v[0].title += ""), move(s.v, 0, s.v, 1)), [B, todo("z")]],
             [[A, B], (s) => move(s.v, 0, s.v, 1), (s) => s.v.shift(), [B]],
+            [[A, B, C], (s) => (s.v = []), (s) => swap(s.v, 0, 2), []],
+            [
+                [A, B, C],
+                (s) => s.v.forEach((item) => (item.done = true)),
+                (s) => (swap(s.v, 0, 1), swap(s.v, 2, 0)),
+                ["c", "a", "b"].map((title) => todo(title, DONE)),
+            ],
+
             [[A, B], (s) => s.v.shift(), (s) => move(s.v, 0, s.v, 1), [B]],
             [["p", "q", "r"], (s) => move(s.v, 2, s.v, 0), (s) => move(s.v, 2, s.v, 0), ["r", "p", "q"]],
             [
@@ -264,6 +273,16 @@ export const tests = {
             [pairs.flat().map((map) => map.get("n")), await lost()],
             [Array(4).fill("again"), Array(2).fill(["n", "side 0"])],
         );
+    },
+
+    async "a nested map that was deleted takes the same values again"(t) {
+        const { docs, chain } = await startApart(t, 1);
+        const [outer, value] = [docs[0].map("outer"), { todos: [A, { id: 1 }], size: 1 }];
+        for (let round = 0; round < 3; round++) {
+            const state = await chain(outer.map("inner")).get("state").put(value);
+            assert.deepEqual(await state.val(), value);
+            await outer.delete("inner");
+        }
     },
 
     async "the initial values of a map appear once, and do not return"(t) {

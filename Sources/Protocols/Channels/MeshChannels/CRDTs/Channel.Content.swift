@@ -63,14 +63,18 @@ extension Channel {
             case .drop(let index, let count): return list.spans(at: index, count: count).map { [.drop($0)] }
             case .at(let key, let edit):
                 return (map[key] ?? Content()).changes(for: edit, on: basis)?.map { .at(key, $0) }
-            case .clear(let key): return (map[key] ?? Content()).clearingChanges(on: basis).map { .at(key, $0) }
+                        case .clear(let key):
+                let inner = map[key] ?? Content()
+                let deletion = inner.register.value == nil ? [] : [inner.register.change(writing: nil, on: basis)]
+                return (deletion + inner.clearingChanges).map { .at(key, $0) }
+
             }
         }
 
-        /// The operations that remove all current content except log entries.
-        private func clearingChanges(on basis: WriteBasis?) -> [Change<Dot>] {
+                /// The operations that remove all current content except log entries and the register.
+        private var clearingChanges: [Change<Dot>] {
             var changes: [Change<Dot>] = []
-            if register.value != nil { changes.append(register.change(writing: nil, on: basis)) }
+
             if !counter.isEmpty { changes.append(.reset(counter.contributions)) }
             for (value, dots) in zip(set.additions.keys, set.additions.values) {
                 changes.append(.remove(value, over: dots))
@@ -78,7 +82,11 @@ extension Channel {
             if let spans = text.spans(at: 0, count: text.count), !spans.isEmpty { changes.append(.erase(spans)) }
             if let spans = list.spans(at: 0, count: list.count), !spans.isEmpty { changes.append(.drop(spans)) }
             for (key, content) in zip(map.keys, map.values) {
-                changes += content.clearingChanges(on: nil).map { .at(key, $0) }
+                                // A map that is filled again begins anew, so its keys keep no record of earlier creations.
+                let dots = content.register.entries.map { $0.dot }
+                if !dots.isEmpty { changes.append(.at(key, .write(nil, over: dots))) }
+                changes += content.clearingChanges.map { .at(key, $0) }
+
             }
             return changes
         }
