@@ -16,7 +16,6 @@ import { origins, Version } from "./version.js";
  * @property {boolean} [isInitial] Whether the value counts only once, even if it was deleted since.
  * @property {(value: Value, key: string) => boolean} [isLive] Whether an object is the observed one at this key.
  * @property {import("./moves.js").Moves} [moves] Makes a mere removal of items hide them, so that they can return.
-
  */
 
 /** Collects the writes that turn the versions which the page has seen into its new values. */
@@ -135,12 +134,10 @@ export class Change {
      * @param {string} kind
      * @param {string | undefined} text
      * @param {string} [former] What this change may have written there before.
-
      */
     note(key, kind, text, former) {
         const [fallback, bytes] = [former, text].map((words) => (words ? toUTF8(words) : undefined));
         const seen = this.#entries.get(`${key}/~${kind}`) ?? fallback;
-
         if (!areAlike(seen, bytes)) this.writes.push({ key: `${key}/~${kind}`, bytes, seen });
     }
 
@@ -208,13 +205,11 @@ export class Change {
         for (const [index, item] of items.entries()) {
             if (kept.has(index)) continue;
             this.removals.push(item);
-
             if (hides) this.hidden.push(item);
             else this.assign(item.key, item, undefined);
             if (hides || !this.#entries.get(item.key))
                 this.note(item.key, "at", hides ? HIDDEN : undefined, places.get(ids[index]));
         }
-
         this.#manner = manner;
         return new Version(key, bytes, result, places);
     }

@@ -4,7 +4,7 @@
 import { randomBytes } from "./keys.js";
 import { DELETED } from "./layout.js";
 import { Recent } from "./recent.js";
-import { fromUTF8, toHex } from "./values.js";
+import { fromUTF8, textOf, toHex } from "./values.js";
 
 /** @typedef {import("./address.js").Address} Address */
 
@@ -120,7 +120,8 @@ export class Deletions {
         if (!remnants.some(({ hasShrunk }) => hasShrunk)) return;
         for (const { address, isCertain, lost, remove } of remnants) {
             if (isCertain && lost !== undefined) {
-                address.reportLoss(lost, id + address.kind);
+                // Each node may have other edits left.
+                address.reportLoss(lost, id + address.kind + textOf(lost));
                 // A reader cannot remove it, and waits for a writer who does.
                 remove().catch(() => {});
             }

@@ -40,7 +40,6 @@ export class MapDocument {
     /** @type {Promise<void> | undefined} */
     #lastWrite;
     #moves = new Moves();
-
     #store;
     #report;
 
@@ -64,7 +63,6 @@ export class MapDocument {
      * Shows the values at once, and resolves when they are durable.
      * @param {Reader} reader
      * @param {[path: string[], value: Value, origin?: Origin][]} assignments `undefined` deletes.
-
      * @param {import("./change.js").Manner} manner
      */
     write(reader, assignments, manner = {}) {
@@ -75,7 +73,6 @@ export class MapDocument {
             const basis = seen ?? (initial && change.assignAt(place, seen, initial));
             const result = change.assignAt(place, basis, value);
             if (value === undefined && (path.length > 1 || seen?.children)) this.#deleteCRDTs(path, change);
-
             return seen === reader.peek(path) ? undefined : result;
         });
         this.#moves.addNotes(change);
@@ -85,13 +82,11 @@ export class MapDocument {
             if (hidden.size === 0 && change.hidden.length > 0) queueMicrotask(() => this.#deleteHidden());
             for (const key of change.returned) hidden.delete(key);
             for (const item of change.hidden) hidden.set(item.key, item);
-
             for (const [index, [path, value]] of assignments.entries()) {
                 reader.noteWrite(path, value, results[index]);
                 for (const each of this.#readers)
                     for (const names of [path, path[0].split("/").map(unescaped)]) each.notePresence(names);
             }
-
             return storing;
         });
     }

@@ -28,7 +28,6 @@ export class HostClient {
      */
     #place;
     #isGrouping = false;
-
     #turnCount = 0;
     /** @type {(() => void)[]} */
     #afterTurns = [];

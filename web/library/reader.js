@@ -121,7 +121,6 @@ export class Reader {
      */
     noteWrite(path, value, earlier) {
         const sight = this.#sightAt(path);
-
         const state = !isDerived(value) ? "none" : earlier ? "earlier" : "current";
         Object.assign(sight, { time: ++this.#time, state, earlier }).children.clear();
     }

@@ -105,7 +105,6 @@ export class SequenceRepairs {
         );
         if (!areNew.includes(true)) return;
         const open = [winner, ...losers.filter((_, index) => areNew[index])].filter(({ word }) => word);
-
         // The replacements stand side by side before the deleted word, unless somebody has edited them since.
         let end = await this.#access.locate(position);
         const text = this.#access.elements();
@@ -157,7 +156,6 @@ export class SequenceRepairs {
         await Promise.all([
             this.#notes.add({ of: this.#of, isFolded: true }),
             this.reportLost(lost),
-
             this.#access.apply([{ index: start, removed: end - start, inserted: "" }]),
             this.#access.apply(edits),
         ]);

@@ -294,7 +294,6 @@ export class Sequence extends Watchable {
      * @param {Splice[]} splices
      * @param {object} [origin]
      * @param {{ before?: () => Promise<unknown> | undefined, after?: () => Promise<unknown> }} notes
-
      * @returns {Promise<any> | undefined}
      */
     send(splices, origin, { before, after } = {}) {
@@ -488,7 +487,6 @@ export class SharedText extends Sequence {
      * @type {{ base: string, text: string } | undefined}
      */
     #saved;
-
     #isNested;
 
     /** @param {Address} address */

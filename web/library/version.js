@@ -37,8 +37,8 @@ export class Version {
     }
 
     /**
-     * Returns a new value as it is stored. Every device gives the same name to an item with the same `id`, or else
-     * with the same index and value.
+     * Returns a new value as it is stored. Every device gives the same name to equal items at one index, and to items
+     * with an `id` that differ only in their arrays, such as the columns of a board.
      * @param {string} key
      * @param {Value} value
      * @returns {Version}
@@ -49,13 +49,14 @@ export class Version {
         /** @type {[Map<string, Version>, Map<string, string>]} */
         const [children, places] = [new Map(), new Map()];
         for (const [index, item] of Array.isArray(value) ? value.entries() : []) {
-            const id = textOf(field(item, "id"));
+            const fields = field(item, "id") === undefined ? [] : Object.entries(item);
+            const frame = fields.map(([name, part]) => [name, Array.isArray(part) ? [] : part]);
+            const id = fields.length > 0 && textOf(Object.fromEntries(frame));
             const own = id && firstPlace(-1, nameFor(id));
             const hasID = own && !children.has(own);
             const place = firstPlace(index, nameFor((hasID ? id : textOf(item)) ?? ""));
             const name = hasID ? own : place;
-            // What two devices put into the arrays of one item must merge.
-            const make = hasID && Object.values(item).some(isContainer) ? Version.of : Version.ofItem;
+            const make = hasID && Object.values(item).some(Array.isArray) ? Version.of : Version.ofItem;
             children.set(name, make(childKey(key, segment, name), item));
             if (hasID) places.set(name, place);
         }

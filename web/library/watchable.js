@@ -142,7 +142,6 @@ export class Watchable {
     catchUp(action = () => {}) {
         const isInTurn = this.#host?.isInTurn;
         if (isInTurn) action();
-
         // It fails only if the room has closed, which `ready` reports.
         this.#host?.inTurn(this, async () => isInTurn || action()).catch(() => {});
     }

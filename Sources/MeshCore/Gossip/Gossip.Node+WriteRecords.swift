@@ -35,7 +35,7 @@ extension Gossip {
 extension Gossip.Node {
     private typealias Record = Gossip.WriteRecord
 
-    /// The conflicts of all keys. A write whose entries arrive one by one is among them until all have.
+    /// The conflicts of all keys, and the writes of which only some entries have arrived.
     ///
     /// - Complexity: O(entries log entries).
     package var conflicts: [(key: Bytes, conflict: WriteConflict)] {
@@ -58,7 +58,7 @@ extension Gossip.Node {
         return WriteBasis(of: value, seen: self.value(of: key))
     }
 
-    /// Writes or deletes a key, or dismisses one of its conflicts, with the outputs of ``Gossip/Command/set(key:value:)``.
+    /// Writes or deletes a key, or dismisses a conflict, with the outputs of ``Gossip/Command/set(key:value:)``.
     package mutating func write(
         _ key: Bytes, _ value: Bytes?, on basis: WriteBasis, at now: Instant, into outbox: inout Effects
     ) {

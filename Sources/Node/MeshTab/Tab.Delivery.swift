@@ -26,10 +26,9 @@ extension Tab {
         static var probeTicks: Int64 { 10 }
 
         var receivers: [Receiver] = []
-                var lastProbe: Int64 = 0
+        var lastProbe: Int64 = 0
         /// The tick of the last broadcast.
         var lastSending: Int64 = 0
-
         var hasWritten: Bool = false
         var calls: [Int64] = []
         var deadline: Int64 = 0
@@ -41,13 +40,11 @@ extension Tab {
 /// The call `flush`, with which a tab that leaves delivers what it has sent.
 extension Tab.Node {
     mutating func awaitConfirmations(ofBroadcast isBroadcast: Bool) {
-                if isBroadcast { delivery.lastSending = tick }
-                for peer in peers where !isBroadcast || network.peer(peer)?.features.contains(.messages) == true {
+        if isBroadcast { delivery.lastSending = tick }
+        for peer in peers where !isBroadcast || network.peer(peer)?.features.contains(.messages) == true {
             if hides(peer) { continue }
             let index = delivery.receivers.firstIndex { $0.peer == peer } ?? delivery.receivers.count
-
             if index == delivery.receivers.count {
-
                 delivery.receivers.append(.init(peer: peer, link: network.connection(to: peer), probe: 0))
             }
             delivery.receivers[index].probe = delivery.lastProbe + 1
@@ -62,7 +59,7 @@ extension Tab.Node {
         askForConfirmations()
     }
 
-        /// While a tab goes on broadcasting, an answer would be outdated at once, and cost as much as two broadcasts.
+    /// While a tab goes on broadcasting, an answer would be outdated at once, and cost as much as two broadcasts.
     var needsConfirmations: Bool {
         !delivery.calls.isEmpty || tick - delivery.lastSending >= Tab.Delivery.probeTicks
             || delivery.receivers.contains { $0.link != network.connection(to: $0.peer) }

@@ -101,6 +101,16 @@ export const tests = {
         assert.equal(card.text("body").value, "new");
     },
 
+    async "the edits that several devices have made in a deleted map are all conflicts"(t) {
+        const { docs, rooms, meet } = await devices(t, 3);
+        const texts = docs.map((doc) => doc.map("cards").map("card").text("body"));
+        await texts[0].set("old");
+        for (const room of rooms.slice(1)) await meet(rooms[0], room);
+        await Promise.all([docs[0].map("cards").delete("card"), texts[1].insert(3, "one"), texts[2].insert(3, "two")]);
+        for (const room of rooms.slice(1)) await meet(rooms[0], room);
+        assert.deepEqual((await rooms[0].conflicts.list()).map(({ lost }) => lost).sort(), ["one", "two"]);
+    },
+
     async "a held text or counter outlives the deletion of its key"(t) {
         const { docs, meet } = await devices(t);
         const maps = docs.map((doc) => doc.map("app"));

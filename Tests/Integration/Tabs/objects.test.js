@@ -108,6 +108,16 @@ export const tests = {
                         lost,
                     ),
             ],
+            [
+                undefined,
+                (s) => (s.v = [todo("a", { id: 1 })]),
+                (s) => (s.v = [todo("b", { id: 1 })]),
+                (items, lost) =>
+                    hasAll("a", "b")(
+                        items.map(({ title }) => title),
+                        lost,
+                    ),
+            ],
             [undefined, (s) => (s.v = [1]), (s) => (s.v = { a: 1 }), [1], ["v", { a: 1 }]],
             [undefined, (s) => (s.v = (s.v ?? 0) + 5), (s) => (s.v = (s.v ?? 0) + 5), 5, ["v", 5]],
             [undefined, (s) => (s.v ??= 0), (s) => (s.v ??= 0), 0],
@@ -167,7 +177,6 @@ export const tests = {
                 (s) => (swap(s.v, 0, 1), swap(s.v, 2, 0)),
                 ["c", "a", "b"].map((title) => todo(title, DONE)),
             ],
-
             [[A, B], (s) => s.v.shift(), (s) => move(s.v, 0, s.v, 1), [B]],
             [["p", "q", "r"], (s) => move(s.v, 2, s.v, 0), (s) => move(s.v, 2, s.v, 0), ["r", "p", "q"]],
             [

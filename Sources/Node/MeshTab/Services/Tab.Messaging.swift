@@ -289,17 +289,16 @@ extension Tab {
             _ input: Input<Broadcast.Node>, for sending: Call? = nil, _ context: inout ServiceContext
         ) {
             let call = sending?.id ?? 0
-                        var isSent = false
+            var isSent = false
             // The frame of a broadcast, which is the same for all peers.
             var shared: Room.Frame?
-
             for effect in Tab.effects(of: &broadcast, input, at: context.now) {
                 switch effect {
                 case .send(let message, to: let peer):
                     guard isOwn(message, to: peer), inbox?.withholds(message, to: peer) != true,
                         !context.network.blocked.contains(peer)
                     else { continue }
-                                        let frame = shared ?? Self.frame(.broadcast, Room.encode(message))
+                    let frame = shared ?? Self.frame(.broadcast, Room.encode(message))
                     if case .broadcast = message { shared = frame }
                     context.effects.append(.send(frame, to: peer))
                 case .setTimer(let timer, at: let time):

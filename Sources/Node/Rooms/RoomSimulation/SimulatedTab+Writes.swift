@@ -1,4 +1,3 @@
-import MeshChannels
 import MeshCore
 import MeshPortable
 import MeshTab
@@ -18,10 +17,10 @@ extension SimulatedTab {
 
     /// Returns the operations whose values the tab shows and lists as conflicts.
     func writes(of key: ContestedKey) -> (shown: UInt64?, conflicts: [UInt64]) {
-        let register: Channel.Register? = tab?.channels["doc"]?.content(of: "map")?.map[key.name]?.register
         let conflicts: [WriteConflict]? =
             key.isInChannel
-            ? register?.conflicts : tab?.services.gossip.conflicts.filter { $0.key == key.name }.map { $0.conflict }
+            ? tab?.channels["doc"]?.content(of: "map")?.map[key.name]?.register.conflicts
+            : tab?.services.gossip.conflicts.filter { $0.key == key.name }.map { $0.conflict }
         func number(_ value: Bytes?) -> UInt64? { value.flatMap { Token(.bytes($0))?.number } }
         return (number(value(of: key)), (conflicts ?? []).compactMap { number($0.value) })
     }
@@ -32,7 +31,7 @@ extension SimulatedTab {
             : tab?.services.gossip.value(of: key.name)
     }
 
-    /// Writes or deletes a key. Half of the time, the page has not looked at it since its own last write.
+    /// Writes or deletes a key, which half of the time the page has not looked at since its own last write.
     mutating func write(_ token: Token, bits: UInt64) {
         let key: ContestedKey = ContestedKey.all[Int(Random.number(below: 6, from: bits))]
         if Random.further(bits, 1) & 1 == 0 { application.seen[key.number] = value(of: key) }

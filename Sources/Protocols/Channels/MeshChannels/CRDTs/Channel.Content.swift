@@ -63,18 +63,16 @@ extension Channel {
             case .drop(let index, let count): return list.spans(at: index, count: count).map { [.drop($0)] }
             case .at(let key, let edit):
                 return (map[key] ?? Content()).changes(for: edit, on: basis)?.map { .at(key, $0) }
-                        case .clear(let key):
+            case .clear(let key):
                 let inner = map[key] ?? Content()
                 let deletion = inner.register.value == nil ? [] : [inner.register.change(writing: nil, on: basis)]
                 return (deletion + inner.clearingChanges).map { .at(key, $0) }
-
             }
         }
 
-                /// The operations that remove all current content except log entries and the register.
+        /// The operations that remove all current content except log entries and the register.
         private var clearingChanges: [Change<Dot>] {
             var changes: [Change<Dot>] = []
-
             if !counter.isEmpty { changes.append(.reset(counter.contributions)) }
             for (value, dots) in zip(set.additions.keys, set.additions.values) {
                 changes.append(.remove(value, over: dots))
@@ -82,11 +80,10 @@ extension Channel {
             if let spans = text.spans(at: 0, count: text.count), !spans.isEmpty { changes.append(.erase(spans)) }
             if let spans = list.spans(at: 0, count: list.count), !spans.isEmpty { changes.append(.drop(spans)) }
             for (key, content) in zip(map.keys, map.values) {
-                                // A map that is filled again begins anew, so its keys keep no record of earlier creations.
+                // A map that is filled again begins anew, so its keys keep no record of earlier creations.
                 let dots = content.register.entries.map { $0.dot }
                 if !dots.isEmpty { changes.append(.at(key, .write(nil, over: dots))) }
                 changes += content.clearingChanges.map { .at(key, $0) }
-
             }
             return changes
         }

@@ -3,7 +3,7 @@ extension Channel {
     public struct EditRequest: Hashable, Sendable, FieldListable, WireCodable, CustomStringConvertible {
         public var stream: Bytes
         public var edit: Edit
-        /// What the writer of a register or of a map key had seen, if that may be less than the node has. It is not encoded.
+        /// What the writer had seen, if that may be less than the node has; it is not encoded.
         package var basis: WriteBasis?
 
         public init(_ stream: Bytes, _ edit: Edit) {

@@ -25,7 +25,7 @@ extension Channel {
             return header.hasValue ? value : nil
         }
 
-        /// All concurrent values that no later write has replaced, oldest first, unless that would not end with ``value``.
+        /// All concurrent values that no later write has replaced, oldest first, but always ending with ``value``.
         public var values: [Bytes] { writes.filter { $0.mayShow }.map { $0.value } }
 
         /// Returns the value, using a custom resolver if there are several concurrent ones.
