@@ -1,4 +1,5 @@
 import { SequenceBridge } from "./sequence-bridge.js";
+import { isSame } from "./values.js";
 
 /** @typedef {import("./core.js").Item} Item */
 
@@ -24,6 +25,11 @@ export class EditQueue {
      * @type {Map<number, Group>}
      */
     #groups = new Map();
+    /**
+     * That of the latest item, if it is a call.
+     * @type {Group | undefined}
+     */
+    #last;
     /** @type {unknown} */
     #channel;
     /** Whether the groups include a sequence, the deletion of a key, or a large insertion. */
@@ -54,9 +60,13 @@ export class EditQueue {
      */
     take([name, number, first, second, third]) {
         const bridge = this.#bridges.get(number);
+        if (name !== "call") this.#last = undefined;
         if (name === "call" && first === "channel.edit") {
             this.#begin(second.channel);
-            this.#groups.set(number, { calls: [number], edits: second.edits });
+            // A deletion visits every key that its map has ever had, and doing it twice changes nothing.
+            const isDeletion = second.edits.every((/** @type {unknown[]} */ edit) => edit[2] === "clear");
+            if (isDeletion && isSame(this.#last?.edits, second.edits)) this.#last?.calls.push(number);
+            else this.#groups.set(number, (this.#last = { calls: [number], edits: second.edits }));
             this.#has.deletion ||= second.edits.some((/** @type {unknown[]} */ edit) => edit[2] === "clear");
         } else if (name === "sequence.edit" && bridge) {
             if (second === undefined) bridge.receive(first);
@@ -88,6 +98,7 @@ export class EditQueue {
         const groups = [...this.#groups.values()];
         if (groups.length === 0) return;
         this.#groups.clear();
+        this.#last = undefined;
         this.#has = { sequence: false, deletion: false, large: false };
         const all = { calls: groups.flatMap(({ calls }) => calls), edits: groups.flatMap(({ edits }) => edits) };
         const outputs = this.#core.step([this.#toCall(all)]);

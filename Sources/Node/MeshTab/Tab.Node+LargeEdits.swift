@@ -98,7 +98,12 @@ extension Channel.EditRequest {
             edits = node.storedContent(of: stream, at: path).clearingEdits
         case _: break
         }
-        return edits.map { Channel.EditRequest(stream, $0, at: path) }
+        return edits.map { edit in
+            var part = Channel.EditRequest(stream, edit, at: path)
+            // As in a deletion that is not divided, the keys of a map keep no record of their writes.
+            if case .clear = edit { part.basis = WriteBasis(dismissing: 0) } else { part.basis = basis }
+            return part
+        }
     }
 
     init(_ stream: Bytes, _ edit: Channel.Edit, at path: [Bytes]) {
@@ -110,8 +115,7 @@ extension Channel.EditRequest {
 
 extension Channel.Content {
     fileprivate var clearingEdits: [Channel.Edit] {
-        var edits: [Channel.Edit] = set.values.map { .remove($0) } + keys.map { .clear($0) }
-        if register.value != nil { edits.append(.write(nil)) }
+        var edits: [Channel.Edit] = set.values.map { .remove($0) } + map.keys.map { .clear($0) } + [.write(nil)]
         if counter.hasAdditions { edits.append(.reset) }
         if text.count > 0 { edits.append(.erase(at: 0, count: text.count)) }
         if list.count > 0 { edits.append(.drop(at: 0, count: list.count)) }

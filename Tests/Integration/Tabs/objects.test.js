@@ -286,10 +286,13 @@ export const tests = {
 
     async "a nested map that was deleted takes the same values again"(t) {
         const { docs, chain } = await startApart(t, 1);
-        const [outer, value] = [docs[0].map("outer"), { todos: [A, { id: 1 }], size: 1 }];
-        for (let round = 0; round < 3; round++) {
+        const outer = docs[0].map("outer");
+        // The deletion of many keys takes several batches.
+        for (const count of [1, 1, 3000, 3000, 1]) {
+            const value = { todos: [A, { id: 1 }], numbers: [...Array(count).keys()] };
             const state = await chain(outer.map("inner")).get("state").put(value);
             assert.deepEqual(await state.val(), value);
+            await state.get("numbers").delete();
             await outer.delete("inner");
         }
     },

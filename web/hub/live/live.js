@@ -27,7 +27,9 @@ function edges() {
     /** @type {Map<string, import("./graph.js").Edge>} */
     const found = new Map();
     for (const { id, link, neighbours } of room.peers) {
-        for (const other of [{ id: room.id, link }, ...neighbours.filter((neighbour) => room.peer(neighbour.id))]) {
+        // Only one end may know that a link is relayed.
+        const known = neighbours.filter((other) => room.peer(other.id) || (other.id === room.id && link === "direct"));
+        for (const other of [{ id: room.id, link }, ...known]) {
             const key = [id, other.id].sort().join();
             if (found.get(key)?.kind !== "relayed") found.set(key, { from: id, to: other.id, kind: other.link });
         }

@@ -65,7 +65,8 @@ extension Channel {
                 return (map[key] ?? Content()).changes(for: edit, on: basis)?.map { .at(key, $0) }
             case .clear(let key):
                 let inner = map[key] ?? Content()
-                let deletion = inner.register.value == nil ? [] : [inner.register.change(writing: nil, on: basis)]
+                let isIdle = basis?.kind == .dismissal ? inner.register.entries.isEmpty : inner.register.value == nil
+                let deletion = isIdle ? [] : [inner.register.change(writing: nil, on: basis)]
                 return (deletion + inner.clearingChanges).map { .at(key, $0) }
             }
         }

@@ -75,8 +75,9 @@ extension Channel.Register {
 
     /// Returns what a write stores, and the entries that it replaces.
     ///
-    /// - Parameter basis: Without one, the writer has seen the register as it is.
+    /// - Parameter basis: Without one, the writer has seen the register as it is. The dismissal of 0 empties it.
     func outcome(writing value: Bytes?, on basis: WriteBasis?) -> (stored: Bytes?, replaced: [Entry]) {
+        guard basis != WriteBasis(dismissing: 0) else { return (nil, entries) }
         guard basis != nil || hasHeaders || Header.isPresent(in: value ?? Bytes()) else { return (value, entries) }
         let all: [Write] = writes
         let shown: Write? = all.last { $0.mayShow }

@@ -167,7 +167,8 @@ extension Channel.Content {
 
     /// The manifests that clearing removes from the register and from all nested registers.
     private func clearedManifests(on basis: WriteBasis?) -> [KeyValueStore.Manifest] {
-        manifests(replacedBy: nil, on: basis) + map.values.flatMap { $0.clearedManifests(on: nil) }
+        manifests(replacedBy: nil, on: basis)
+            + map.values.flatMap { $0.clearedManifests(on: WriteBasis(dismissing: 0)) }
     }
 
     private func manifests(replacedBy value: Bytes?, on basis: WriteBasis?) -> [KeyValueStore.Manifest] {
