@@ -1,3 +1,5 @@
+import MeshCore
+
 extension History {
     /// Checks that each read lies between the least and the greatest sum that the adds allow, like Jepsen's `counter`.
     func checkCounterBounds(initial: Int64) throws(FormatError) -> Report {

@@ -1,3 +1,5 @@
+import MeshCore
+
 // Checks of locks that may expire, and that give each holder a fencing token.
 
 extension History {

@@ -1,3 +1,5 @@
+import MeshCore
+
 /// Checks append-only logs, like Jepsen's `kafka` without its search for cycles between transactions.
 ///
 /// Offsets may be sparse. A poll with the field `offsets` must start there; any other continues where the previous

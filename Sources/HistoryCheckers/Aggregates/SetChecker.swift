@@ -1,3 +1,5 @@
+import MeshCore
+
 /// Checks a set that only grows, like Jepsen's `set` and `set-full`.
 struct SetChecker {
     struct Element {

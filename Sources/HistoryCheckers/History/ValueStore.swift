@@ -1,3 +1,5 @@
+import MeshCore
+
 /// Flat storage for the texts and collections of a history, which keeps each distinct one once.
 struct ValueStore: Sendable {
     private var bytes: [UInt8] = []

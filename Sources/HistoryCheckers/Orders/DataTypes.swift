@@ -1,3 +1,5 @@
+import MeshCore
+
 // The sequential specifications of mutexes, counters, sets and groups of registers.
 
 extension History {

@@ -1,3 +1,5 @@
+import MeshCore
+
 extension History {
     /// Draws the operations of an anomaly as bars from invocation to completion, as a self-contained SVG image.
     ///

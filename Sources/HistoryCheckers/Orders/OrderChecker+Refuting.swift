@@ -1,3 +1,5 @@
+import MeshCore
+
 // Tests that refute a history without a search, because a result needs updates that are missing or come too late.
 
 extension OrderChecker {

@@ -1,3 +1,5 @@
+import MeshCore
+
 /// Checks decoded calls for linearizability or sequential consistency, and turns the result into a report.
 struct OrderChecker {
     /// The result of one search.

@@ -1,3 +1,5 @@
+import MeshCore
+
 // The sequential specifications of queues. A dequeue that returns `nil` found the queue empty.
 
 extension History {

@@ -1,3 +1,5 @@
+import MeshCore
+
 /// The part of a dependency graph that one isolation level concerns, arranged so that the level forbids every cycle.
 ///
 /// Snapshot isolation allows a cycle with two adjacent anti-dependencies. For it, each node is split into a start and a

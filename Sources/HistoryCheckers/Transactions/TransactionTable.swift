@@ -1,3 +1,5 @@
+import MeshCore
+
 /// The reads and writes of a history's transactions in flat arrays, and the anomalies that need no graph.
 ///
 /// A transaction is an index of `history.records`. A write is identified by its index in `steps`.

@@ -1,3 +1,5 @@
+import MeshCore
+
 /// Decides whether the versions that no read has ordered can be ordered without a forbidden cycle.
 ///
 /// The problem is NP-complete, but real time predicts most of the answer. The search keeps a topological order of the

@@ -1,3 +1,5 @@
+import MeshCore
+
 /// A set of state signatures with bounded memory.
 ///
 /// This is an open-addressing hash table. Its contents do not depend on the insertion order unless the limit is
