@@ -29,7 +29,10 @@ extension Gossip {
     }
 
     /// Whether a key is that of a write's record, and so none of the application's.
-    package static func isWriteRecord(_ key: Bytes) -> Bool { key.hasPrefix(WriteRecord.prefix) }
+    package static func isWriteRecord(_ key: Bytes) -> Bool {
+        // Making the prefix allocates, and each new key comes here.
+        key.slice.first == UInt8(ascii: "~") && key.hasPrefix(WriteRecord.prefix)
+    }
 }
 
 extension Gossip.Node {
