@@ -85,7 +85,10 @@ enum LintRules {
     /// The files of the runtime that keep time themselves.
     private static let timingInRuntime: [Exception] = [
         ("MeshIO/Queries/TimedQueue", "it is the one timer on which procedures wait"),
-        ("MeshRuntime/Room/ControlHandler+Room", "it keeps an idle HTTP response alive"),
+        ("MeshControl/Routes/ControlHandler+Channels", "it lets the changes of a followed map coalesce"),
+        ("MeshControl/Routes/ControlHandler+Sync", "it repeats a read of the chunks that are on their way"),
+        ("MeshControl/Server/ClientPool", "it limits how often the same line is logged"),
+        ("MeshControl/Routes/ControlHandler+Room", "it keeps an idle HTTP response alive"),
         ("MeshIO/Room/RoomCredentials", "it validates an argument"),
         ("MeshRuntime/Vault/VaultStore.Watch", "a watch repeats the application's read, and decides nothing"),
         ("MeshIO/Channels/ChannelHost", "it copies the list of members to its thread once a second"),

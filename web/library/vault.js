@@ -48,21 +48,22 @@ export class Vault {
      * @param {string} name
      * @param {Value} value
      * @param {{ owner?: string, space?: VaultEntry["space"], ttl?: number, metadata?: Record<string, string> }} options
-     *     `ttl` is in milliseconds. `list` shows the `metadata`, which is encrypted like the name.
+     *     `ttl` is in milliseconds, or `Infinity`. `list` shows the `metadata`, which is encrypted like the name.
+     *     Without them, the value keeps the expiry and the metadata of the one that it replaces.
      */
     async put(name, value, options = {}) {
         const known = ["owner", "space", "ttl", "metadata"];
-        const { owner, space = "private", ttl, metadata = {} } = checkedOptions(options, "put", known);
+        const { owner, space = "private", ttl, metadata } = checkedOptions(options, "put", known);
         checkArgument(["private", "public", "frozen"].includes(space), 'a space is "private", "public" or "frozen"');
         checkArgument(
-            ttl === undefined || (Number.isSafeInteger(ttl) && ttl > 0),
+            ttl === undefined || ttl === Infinity || (Number.isSafeInteger(ttl) && ttl > 0),
             "ttl is a positive integer of milliseconds",
         );
         const isObject = typeof metadata === "object" && metadata !== null && !Array.isArray(metadata);
-        checkArgument(isObject, "metadata is an object of strings");
-        const pairs = Object.entries(metadata).flat();
+        checkArgument(metadata === undefined || isObject, "metadata is an object of strings");
+        const pairs = Object.entries(metadata ?? {}).flat();
         for (const text of pairs) checkName(text, "a key or value of metadata");
-        const extras = { ...(ttl && { ttl }), ...(pairs.length > 0 && { metadata: pairs }) };
+        const extras = { ...(ttl && { ttl: Math.min(ttl, 2 ** 40) }), ...(metadata && { metadata: pairs }) };
         await this.#write("vault.put", { ...object(name, owner), value: encodeValue(value), space, ...extras });
     }
 

@@ -6,6 +6,8 @@
 package enum RuntimeMutant: String, CaseIterable, Sendable {
     // Links.
 
+    /// A node lets data expire by its own clock, however far that is from the others.
+    case ownClockDecides
     /// A frame that spans several buffers loses the parts between the first and the last.
     case framePartForgotten
     /// After a partial write to a socket, the remaining bytes are dropped.

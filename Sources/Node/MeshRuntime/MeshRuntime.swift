@@ -1,3 +1,3 @@
-// The loops, transport and files of a node are a module of their own, because only they are optimised.
+// MeshIO runs a node. This module builds its kinds of data on that, with their copies and backups.
 
 @_exported public import MeshIO

@@ -22,7 +22,7 @@ enum ModuleGraph {
         "HistoryCheckers": ["MeshCore", "Simulator"],
         "Scenarios": ["MeshCore", "Simulator", "ScenarioLanguage", "HistoryCheckers"],
         "MeshCryptography": ["MeshCore"],
-        "MeshPortable": ["MeshChannels", "MeshCore", "MeshCryptography"],
+        "MeshPortable": ["MeshChannels", "MeshCore", "MeshCryptography", "MeshServices"],
         "MeshChannels": ["MeshCore"],
         "ChannelSimulation": [
             "MeshCore", "MeshCryptography", "Simulator", "ScenarioLanguage", "Scenarios", "MeshChannels",
@@ -100,12 +100,17 @@ enum ModuleGraph {
             "MeshCore", "MeshCryptography", "MeshServices", "MeshDHT", "MeshVault", "MeshBFT", "MeshHTTP", "COpenSSL",
             "MeshPortable", "MeshWebRTC", "MeshIO",
         ],
+        "MeshControl": [
+            "MeshCore", "MeshCryptography", "MeshServices", "MeshDHT", "MeshVault", "MeshBFT", "MeshHTTP",
+            "MeshRuntime",
+            "CLinux", "MeshWebRTC",
+        ],
         "CSQLite": [],
         "MeshTables": ["MeshCore", "CSQLite"],
         "MeshFollowers": ["MeshCore"],
         "SQLitePages": ["MeshCore", "MeshFollowers", "CSQLite"],
         "mesh-attach": [
-            "MeshCore", "MeshRuntime", "MeshTables", "MeshFollowers", "SQLitePages", "CommandArguments",
+            "MeshCore", "MeshRuntime", "MeshControl", "MeshTables", "MeshFollowers", "SQLitePages", "CommandArguments",
         ],
         "SimulationCommands": [
             "MeshCore", "Simulator", "Scenarios", "HistoryCheckers", "MeshHTTP", "MeshPages", "CPages", "CPresentRun",
@@ -120,7 +125,7 @@ enum ModuleGraph {
         ],
         "NodeCommands": [
             "SimulationCommands", "MeshCore", "Simulator", "Scenarios", "ExternalPrograms", "MeshCryptography",
-            "MeshOverlay", "MeshDHT", "MeshVault", "MeshBFT", "MeshHTTP", "MeshRuntime",
+            "MeshOverlay", "MeshDHT", "MeshVault", "MeshBFT", "MeshHTTP", "MeshRuntime", "MeshControl", "MeshServices",
         ],
         "MeshHarness": ["MeshCore", "Simulator", "Scenarios", "SimulationCommands"],
         "MeshCommand": [
@@ -184,7 +189,7 @@ enum ModuleGraph {
     ]
     static let platformTargets: [String] = [
         "SimulationCommands", "NodeCommands", "MeshRuntime", "AsyncPrograms", "AsyncSimulation", "AsyncRuntime",
-        "MeshIO", "MeshTables", "SQLitePages",
+        "MeshIO", "MeshControl", "MeshTables", "SQLitePages",
         "mesh-attach", "ExternalPrograms", "MeshWebSocket", "MeshWebRTC", "mesh-hub", "ModelChecking", "MeshCodable",
         "RoomReplay", "VirtualHosts", "ProcessSimulation", "CampaignEngine",
         "CommandSupport",

@@ -1,13 +1,12 @@
 extension Rule {
-    private static let runtime: [String] = ["Sources/Node/MeshIO/", "Sources/Node/MeshRuntime/"]
+    private static let runtime: [String] = ["MeshIO", "MeshRuntime", "MeshControl"].map { "Sources/Node/\($0)/" }
 
     /// The marks of a decision: waiting in a task, a timing threshold, a majority, and a value that steps in time.
     ///
-    /// The HTTP server is exempt, since it serves clients and keeps no data.
     static let noDecisionsInRuntime = Rule(
         "no decisions in the runtime",
         in: Scope { file in
-            file.isSwift && runtime.contains { file.path.hasPrefix($0) && !file.path.hasPrefix($0 + "ControlAPI/") }
+            file.isSwift && runtime.contains { file.path.hasPrefix($0) }
         },
         advice: "decide in a pure value in MeshPortable, which the simulator can run, and perform its effects here",
         rejects: [

@@ -52,8 +52,11 @@ extension Rule {
     static let outputGoesThroughTerminal = Rule(
         "output goes through Terminal",
         in: Scope { file in
-            ["SimulationCommands", "NodeCommands", "CampaignEngine", "CommandSupport", "MeshIO", "MeshRuntime"]
-                .contains(file.target)
+            [
+                "SimulationCommands", "NodeCommands", "CampaignEngine", "CommandSupport", "MeshIO", "MeshRuntime",
+                "MeshControl",
+            ]
+            .contains(file.target)
                 && !file.path.hasSuffix("/Output/Terminal.swift")
         },
         advice: "use Terminal, which escapes control characters in names, keys and values",

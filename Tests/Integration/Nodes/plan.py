@@ -102,6 +102,8 @@ def generate(seed: int, has_old: bool = False) -> Plan:
         "admins": 0,
         # When the clocks of all nodes move on, and by how many days.
         "leap": None,
+        # When one clock is wrong, on which host, for how many seconds and by how many hours.
+        "wrong_clock": None,
         "features": subset(random.Random(f"features {seed}"), FEATURES),
         # A node that starts from this time on gets one of three regions.
         "regions_from": random.Random(f"regions {seed}").choice([0, 0, 2]),
@@ -127,6 +129,10 @@ def generate(seed: int, has_old: bool = False) -> Plan:
     plan["until"] = SECONDS_PER_STEP * len(plan["steps"]) + 4
     # A round of 9 s allows a fault of 8 s, the longest that the operator's timeouts allow for.
     plan.setdefault("rounds", math.ceil((plan["until"] - 2.5) / rng.choice([3, 4, 9])) if has_faults else 0)
+    own = random.Random(f"clock {seed}")
+    if not has_old and not plan["leap"] and theme in (mixed, maintenance, incidents, archive) and own.random() < 0.25:
+        start, hours = round(own.uniform(2, plan["until"] - 3), 1), own.choice([2, 48, 720, -2, -720])
+        plan["wrong_clock"] = {"at": start, "host": own.randint(1, size), "for": own.choice([3, 8]), "hours": hours}
     return plan
 
 
@@ -411,5 +417,6 @@ def describe(plan: Plan) -> str:
     cluster = f"{plan['size']} {'BFT' if plan['bft'] else 'Raft'} nodes"
     cluster += " in an overlay" if plan["max_peers"] else ""
     cluster += f", {plan['old']} of the old release" if plan["old"] else ""
+    cluster += ", a wrong clock" if plan["wrong_clock"] else ""
     kinds = " ".join(dict.fromkeys([*plan["kinds"], *plan["bulk"]]))
     return f"{plan['theme']}, {cluster}, {'careful' if plan['careful'] else 'careless'}, {kinds}"

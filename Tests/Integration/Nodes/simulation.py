@@ -82,6 +82,9 @@ def scenario(plan: Plan, files: pathlib.Path, name: str) -> str:
         lines.append('at 0s fault "preempted threads" on all')
     if leap := plan["leap"]:
         lines.append(f"at {leap['at']}s clock all jump +{24 * leap['days']}h")
+    if clock := plan["wrong_clock"]:
+        lines.append(f"at {clock['at']}s clock n{clock['host']} jump {clock['hours']:+}h")
+        lines.append(f"at {clock['at'] + clock['for']:.1f}s clock n{clock['host']} jump {-clock['hours']:+}h")
     details = {
         "variables": "SWIFT_BACKTRACE=enable=no" + (f" MESH_BUG={plan['mutant']}" if plan.get("mutant") else ""),
         "shortest": 200 * plan["latency"],

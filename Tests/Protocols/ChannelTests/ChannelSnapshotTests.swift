@@ -104,6 +104,25 @@ struct ChannelSnapshotTests {
         try Self.expectRejection(of: Self.snapshot(of: batches), in: cluster)
     }
 
+    @Test("After a compaction, the past shows no replaced value, removed element or deleted text, however short")
+    func erasedShortValues() throws {
+        var cluster = ChannelCluster(2, seed: 1, settings: Self.settings)
+        cluster.append(
+            [.write("hunter2"), .insert("pin"), .type("keep secret", at: 0)].map { Channel.EditRequest("s", $0) }, at: 0
+        )
+        cluster.run(for: .seconds(1))
+        cluster.append(
+            [.write("new"), .remove("pin"), .erase(at: 4, count: 7)].map { Channel.EditRequest("s", $0) }, at: 0)
+        func values() -> [Bytes?] { cluster.nodes[0].history(of: "s")?.flatMap(\.action.values) ?? [] }
+        #expect(values() == ["hunter2", "pin", "keep secret", "new", "pin"])
+        let time =
+            Instant.zero + .milliseconds(Int64(try #require(cluster.nodes[0].history()?.first).time.milliseconds))
+        #expect(cluster.nodes[0].content(of: "s", at: time)?.register.value == "hunter2")
+        Self.count(in: &cluster, at: [0])
+        #expect(values() == [nil, "keep", "new"])
+        #expect(cluster.nodes[0].content(of: "s", at: time) == nil)
+    }
+
     @Test("A snapshot that omits a live value is rejected")
     func missingLiveValue() throws {
         var cluster = Self.wiped()
@@ -195,7 +214,7 @@ struct ChannelSnapshotTests {
         #expect(node.history(of: "s", after: writes[3].id, limit: 2) == Array(writes[4...5]))
         let time = Instant.zero + .milliseconds(Int64(writes[1].time.milliseconds))
         #expect(node.content(of: "s", at: time) == nil && node.content(of: "count", at: time)?.counter.value == 2)
-        #expect(node.rewound(to: time, for: "s") { keys, isRegister in !keys.isEmpty || !isRegister } != nil)
+        #expect(node.rewound(to: time, for: "s") { keys, type in !keys.isEmpty || type != .register } != nil)
     }
 
     @Test("An earlier time can be read from a snapshot if all of its values are retained")

@@ -1,4 +1,5 @@
 import Foundation
+import MeshControl
 import MeshRuntime
 import SimulationCommands
 
@@ -17,7 +18,8 @@ enum EntriesSubcommand {
         ],
         details: """
             The time of an entry is when it was created or, if this node does not know that, when it applied
-            it. Entries that a snapshot has replaced are gone. The list ends early after 1 MiB of commands.
+            it. Entries that a snapshot has replaced are gone, and a value that the store no longer has is "(erased)".
+            The list ends early after 1 MiB of commands.
             --follow starts with the next entry, or after --after. The line "compacted" stands for entries that a
             snapshot replaced before they could be printed.
             """,

@@ -1,4 +1,5 @@
 import Foundation
+import MeshControl
 import MeshCore
 import MeshRuntime
 import SimulationCommands
@@ -79,6 +80,8 @@ enum InteractiveSubcommand {
         let (name, rest) = splitFirstWord(of: line.drop(while: \.isWhitespace))
         let names: [String] = Subcommand.all.map { "/\($0.name)" } + ["/help", "/quit"]
         switch name {
+        case "/media":
+            throw UsageError("calls need a browser", hint: "start \"mesh hub\", and open its page /call.html")
         case _ where !names.contains(name):
             guard line.hasPrefix("/") else { return try await send(line, to: nil) }
             let hint: String = Suggestion.text(for: name, among: names) ?? "\"/help --all\" lists the commands."

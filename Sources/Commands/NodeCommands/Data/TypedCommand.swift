@@ -62,6 +62,8 @@ struct TypedCommand {
             signal(SIGINT, handler)
             close(unreadable)
         }
+        // The next line of the session must not continue a value.
+        _ = unsafe setenv(StoredValue.lineVariable, "1", 1)
         let process: pid_t = try Executable.spawn(words, streams: isTerminal ? [] : [unreadable], hasOwnGroup: false)
         var status: Int32 = 0
         while unsafe waitpid(process, &status, 0) < 0, errno == EINTR {}

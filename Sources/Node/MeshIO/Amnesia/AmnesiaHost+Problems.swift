@@ -103,9 +103,9 @@ extension AmnesiaHost {
         case .memberRecovered(let member): member.map { Self.refusal(afterRecoveryOf: $0) } ?? ""
         case .diverged(let peer):
             "this node's log has another history than that of \(peer), after a second founding or a rollback, so "
-                + "the node has stopped serving the store. Writes that it acknowledged since then are not in the "
-                + "cluster, but only in \(folder). Stop the node and copy its folder, which \"mesh "
-                + "restore\" can read; then remove \(folder) and start the node again"
+                + "the node has stopped serving the store. Acknowledged writes that the cluster lacks may be only in "
+                + "\(folder), which is kept. Stop the node, and run \"mesh restore FOLDER NEW\" for a separate cluster "
+                + "from which to read them; then move \(folder) away, and start the node again"
         case .peerDiverged(let peer):
             "the log of \(peer) has another history than this node's, so the two do not replicate the store, and "
                 + "each may have acknowledged writes that the other lacks; copy the folders of the side that is "
@@ -154,6 +154,10 @@ extension AmnesiaHost {
         case .runningGroup(let leader): "it is empty and not marked as new, but \(leader) already leads the cluster"
         }
     }
+
+    static let copyRefusal: String =
+        "this node's folder is a copy, and the original may be running, so it accepts no write until it has reached a "
+        + "member; if those are gone for good, run \"mesh sync FOLDER --without NODE\" for each"
 
     static func refusal(afterRecoveryOf member: NodeID) -> String {
         "\(member) was recovered with \"mesh recover\" and continues as another cluster, so this node accepts no "

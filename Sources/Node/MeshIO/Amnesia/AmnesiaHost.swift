@@ -60,7 +60,15 @@ package final class AmnesiaHost: @unchecked Sendable {
     var clusterID: UInt64 { state.exchange.history.clusterID }
 
     /// Why the node must accept no writes; `nil` if it may.
-    var writeRefusal: String? { state.recoveredMember.map { Self.refusal(afterRecoveryOf: $0) } }
+    func writeRefusal(at now: Instant) -> String? {
+        if let member = state.recoveredMember { return Self.refusal(afterRecoveryOf: member) }
+        return inPlace { $0.mayBeSecondProcess && $0.linkDeadline <= now } ? Self.copyRefusal : nil
+    }
+
+    /// Until when the writes that need no peer wait for the first link; `nil` if they need not.
+    func writeDelay(at now: Instant) -> Instant? {
+        inPlace { $0.mayBeSecondProcess && now < $0.linkDeadline ? $0.linkDeadline : nil }
+    }
 
     /// The time by which to delay the election timer; `nil` if the node may campaign.
     var electionDelay: Interval? {
@@ -92,6 +100,6 @@ package final class AmnesiaHost: @unchecked Sendable {
 
     /// Saves the marks before the node stops; even without a change, the file records when the node has last run.
     func end(_ node: borrowing MeshNode) {
-        if let status = node.raft?.status, state.end(status) { try? save() }
+        if let raft = node.raft, state.end(raft) { try? save() }
     }
 }

@@ -52,7 +52,7 @@ package enum BFTFolder {
             guard try hasRecords(path) else { return loss }
         } else {
             guard isFirst || (try? hasRecords(path)) == true else { return loss }
-            var log = try LogDriver<BFT.Stable>(opening: path, settings: ServiceLoop.logSettings(storage))
+            var log = try LogDriver<BFT.Stable>(opening: path, settings: ServiceThread.logSettings(storage))
             try log.close()
             try claim(in: folder, own, settings)
         }

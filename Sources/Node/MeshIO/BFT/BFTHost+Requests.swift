@@ -67,7 +67,7 @@ extension BFTHost {
 
 extension Mesh {
     /// Passes this node's replica of the store to a function that must not block; `nil` if there is none.
-    func inspectStore(_ body: @escaping @Sendable (KeyValueStore?) -> Void) {
+    package func inspectStore(_ body: @escaping @Sendable (KeyValueStore?) -> Void) {
         guard let host = configuration.bftHost else { return post(.inspect { body((try? $0.get())?.node.store) }) }
         guard let service = try? host.service else { return body(nil) }
         service.inspect({ $0.ledger.store }, reply: { body(try? $0.get()) })

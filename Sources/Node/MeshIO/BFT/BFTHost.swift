@@ -14,6 +14,7 @@ package final class BFTHost: Sendable {
         var equivocations: [NodeID: BFT.Equivocation] = [:]
         var standing: VoterStanding = VoterStanding()
         var failure: FileError?
+        var hasNewDivergence: Bool = false
     }
 
     let id: NodeID
@@ -67,7 +68,7 @@ package final class BFTHost: Sendable {
         definition.limitsEachPeer = true
         definition.reclaim = { [self] in hastenCheckpoint($0, $1, on: $2) }
         let divergence = services.configuration.folder.map { BFTDivergence(in: $0) }
-        definition.observe = { [self] in observe($0, divergence, notifier, alarm) }
+        definition.observe = { [self] node, _ in observe(node, divergence, notifier, alarm) }
         definition.admits = { [self] message, peer in
             state.withLock { $0.supervisor.admits(message, from: peer, at: SystemClock.now.elapsed) }
         }
@@ -89,6 +90,15 @@ package final class BFTHost: Sendable {
     func greet(_ peer: NodeID) {
         state.withLock { $0.standing.noteLink(with: peer) }
         _ = try? service.post(.connected(peer))
+    }
+
+    func takeNewDivergence() -> Bool { state.withLock { exchange(&$0.hasNewDivergence, with: false) } }
+
+    /// One voter may lie, so its word makes no other node unhealthy.
+    func noteDivergence(of peer: NodeID, _ problems: ProblemRegistry) {
+        guard status?.voters.contains(peer) == true else { return }
+        problems.raise(
+            .peerLogDiverged, subject: "\(peer)", severity: .warning, BFTDivergence.text(of: peer))
     }
 
     /// Records that a peer refuses this node's key as revoked.
@@ -138,6 +148,7 @@ package final class BFTHost: Sendable {
                 if let key = PublicKey(voter.key) { state.withLock { $0.trustChanges.append(.revoke(key)) } }
             case .skipped(to: let index): notifier.publish(Mesh.Event(.applied, index: Raft.LogIndex(index)))
             case .diverged:
+                state.withLock { $0.hasNewDivergence = true }
                 var text = BFTDivergence.text
                 do { try divergence?.record() } catch {
                     text += "; a restart would discard this node's history, because \(error)"

@@ -65,7 +65,7 @@ extension ChannelHost.Request {
         Self(.list, reply) { if case .names(let names) = $0 { names } else { nil } }
     }
 
-    static func readWarning(_ name: Bytes, _ reply: @escaping Reply<String?>) -> Self {
+    package static func readWarning(_ name: Bytes, _ reply: @escaping Reply<String?>) -> Self {
         Self(.readWarning(name), reply) { answer in
             guard case .warning(let text) = answer else { return .none }
             return .some(text)

@@ -1,5 +1,6 @@
 import Dispatch
 package import MeshCore
+import MeshServices
 import Synchronization
 
 /// Runs a node's channels on a dedicated thread, so that a large snapshot never delays the replicated log.
@@ -34,10 +35,8 @@ package final class ChannelHost: Sendable {
         var clusterRefreshTime: Instant = .zero
         /// Sends envelopes; `nil` while the node is not running.
         var send: (@Sendable ([ChannelEnvelope]) -> Void)?
-        /// Why the node accepts no edits; `nil` if it does.
-        var editRefusal: String?
         var hasThread = false
-        var identity: Identity?
+        var layout: Regions.Layout?
         var usage = Usage()
         var groupCommit: GroupCommit = GroupCommit()
     }
@@ -59,10 +58,8 @@ package final class ChannelHost: Sendable {
         memberships = MembershipExchange(configuration)
     }
 
-    package func sign(as identity: Identity) { state.withLock { $0.identity = identity } }
-
     /// The signing identity; `nil` for in-process nodes, which trust each other.
-    package var identity: Identity? { state.withLock { $0.identity } }
+    package var identity: Identity? { configuration.standing.identity }
 
     /// The directory that contains a subdirectory for each channel; `nil` if the node stores nothing.
     var folder: String? { configuration.folder.map { "\($0)/channels" } }
@@ -79,7 +76,7 @@ package final class ChannelHost: Sendable {
 
     /// Passes a request to the channel thread, or fails it if the node is not running.
     package func post(_ request: Request) {
-        if request.content.isAppend, let text = state.withLock({ $0.editRefusal }) {
+        if request.content.isAppend, let text = configuration.standing.writeRefusal {
             return request.fail(.configuration(text))
         }
         let needsWakeup: Bool? = state.withLock { state in
@@ -154,7 +151,7 @@ package final class ChannelHost: Sendable {
     ///
     /// - Parameter trusted: Returns the keys of all trusted peers, and is called only if that of `peer` is not known.
     func identify(_ peer: NodeID, among trusted: () -> [NodeID: PublicKey]) {
-        guard state.withLock({ $0.identity != nil && $0.keys[peer] == nil }) else { return }
+        guard identity != nil, state.withLock({ $0.keys[peer] == nil }) else { return }
         learn(trusted())
     }
 
@@ -169,14 +166,18 @@ package final class ChannelHost: Sendable {
     /// Learns the nodes of this cluster, at most once per second, because finding them takes a pass over all nodes.
     ///
     /// - Parameter trusted: Returns the trusted peers, which may belong to other clusters.
-    func refreshCluster(at now: Instant, of node: @autoclosure () -> MeshNode, _ trusted: () -> [NodeID]) {
+    func refreshCluster(
+        at now: Instant, of node: @autoclosure () -> MeshNode, layout: @autoclosure () -> Regions.Layout?,
+        _ trusted: () -> [NodeID]
+    ) {
         guard state.withLock({ $0.clusterRefreshTime <= now }) else { return }
-        let node = node()
+        let (node, layout) = (node(), layout())
         let cluster = Set(node.clusterMembers(among: trusted() + configuration.node.peers))
             .filter { !node.hasDeparted($0, revoked: []) }.union([node.id])
         let isNew = state.withLock { state in
             state.clusterRefreshTime = now + .seconds(1)
-            guard state.cluster != cluster else { return false }
+            guard state.cluster != cluster || state.layout != layout else { return false }
+            (state.layout, state.input.news.layout) = (layout, layout)
             (state.cluster, state.input.news.cluster) = (cluster, SortedSet(cluster))
             return true
         }
@@ -194,9 +195,6 @@ package final class ChannelHost: Sendable {
         }
         wakeup.signal()
     }
-
-    /// Refuses further edits with an explanation, or with `nil` accepts them again.
-    func refuseEdits(because reason: String?) { state.withLock { $0.editRefusal = reason } }
 
     /// Records that the node's log folder was emptied or rolled back.
     func noteLostLog() {
@@ -249,7 +247,7 @@ package final class ChannelHost: Sendable {
             wakeup.signal()
             threadFinished.wait()
         }
-        state.withLock { $0 = LoopSharedState(identity: $0.identity) }
+        state.withLock { $0 = LoopSharedState() }
         watchers.finishAll()
     }
 
@@ -261,7 +259,10 @@ package final class ChannelHost: Sendable {
         (state.input.news.linked, state.input.news.revoked) = (state.linked, state.revoked)
         (state.input.news.isPaused, state.input.news.keys) = (state.isPaused, Array(state.keys.values))
         DispatchQueue(label: "mesh.channels", qos: .userInitiated).async { [self] in
-            run()
+            var loop: Loop = Loop(self)
+            // A channel that fails does not stop the others.
+            try? loop.iterate()
+            loop.channels.stop()
             let remaining = self.state.withLock { state in
                 defer { state.input = LoopInbox() }
                 return state.input.requests
@@ -271,16 +272,27 @@ package final class ChannelHost: Sendable {
         }
     }
 
-    /// Steps the host until the node stops.
-    private func run() {
-        let platform = NativeChannelPlatform(self)
-        var channels = DurableChannelHost(platform.plan, on: platform, random: Random(seed: .random(in: 0 ... .max)))
-        while let input = takeInput() {
-            let start = SystemClock.now.elapsed
-            let deadline = channels.step(input.news, input.requests.map { ($0.content, $0) })
-            wait(until: deadline, afterIterationFrom: start)
+    private struct Loop: EventLoop {
+        private let host: ChannelHost
+        var channels: DurableChannelHost<NativeChannelPlatform>
+        private var start: Instant = .zero
+
+        init(_ host: ChannelHost) {
+            let platform: NativeChannelPlatform = NativeChannelPlatform(host)
+            self.host = host
+            channels = DurableChannelHost(platform.plan, on: platform, random: Random(seed: .random(in: 0 ... .max)))
         }
-        channels.stop()
+
+        mutating func beginIteration() -> Bool {
+            guard let input = host.takeInput() else { return false }
+            start = SystemClock.now.elapsed
+            channels.beginIteration(input.news, input.requests.map { ($0.content, $0) })
+            return true
+        }
+
+        mutating func perform(_ phase: LoopPhase) { channels.perform(phase) }
+
+        func wait() { host.wait(until: channels.nextDeadline, afterIterationFrom: start) }
     }
 
     /// Removes and returns the pending input, or returns `nil` once the node has stopped.

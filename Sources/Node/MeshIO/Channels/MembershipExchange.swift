@@ -32,7 +32,8 @@ package final class MembershipExchange: Sendable {
         }
         file.withLock { [found] in $0 = found }
         withTable { $0 = Table(of: id, keys: MembershipKeyring(identity), records: records) }
-        return !records.latest.isEmpty
+        let names: String? = folder.map { "\($0)/\(ChannelNames.fileName)" }
+        return names.map { (try? ChannelDirectory.exists($0)) != false } == true || !records.latest.isEmpty
     }
 
     /// Writes the file if it is out of date, and returns whether that succeeded.

@@ -12,22 +12,25 @@ package struct NativeChannelPlatform: ChannelPlatform {
 
     private let host: ChannelHost
     private let identity: Identity?
+    private let standing: NodeStanding
     /// The channels that may have open files, in the order of opening.
     private var opened: [ChannelStorage] = []
     /// `nil` if the node stores nothing, or must not overwrite the file.
     private var copyTargetPath: String?
 
     init(_ host: ChannelHost) {
-        (self.host, identity) = (host, host.identity)
+        (self.host, identity, standing) = (host, host.identity, host.configuration.standing)
         copyTargetPath = host.configuration.folder.map { "\($0)/\(ChannelCopyTarget.fileName)" }
     }
 
     var plan: ChannelHostPlan {
         let configuration = host.configuration
-        return ChannelHostPlan(
+        var plan: ChannelHostPlan = ChannelHostPlan(
             id: configuration.node.id, key: identity?.publicKey, configured: configuration.node.peers,
             isStoring: configuration.folder != nil, operationTimeout: configuration.operationTimeout,
             compactionDelay: configuration.channels.compactionDelay, bridgeFanout: RoomHost.fanout, copies: copies)
+        plan.trustsMembers = configuration.bft == nil
+        return plan
     }
 
     /// A node without a folder is no lasting copy, and in-process nodes share one machine.
@@ -38,7 +41,7 @@ package struct NativeChannelPlatform: ChannelPlatform {
         return host.configuration.folder == nil || identity == nil ? 1 : host.configuration.channelCopies
     }
 
-    package var now: ClockReading { SystemClock.now }
+    package var now: ClockReading { standing.cautiousNow }
 
     package func settings(ofChannel name: Bytes) -> Channel.Settings { host.configuration.settings(ofChannel: name) }
 
@@ -85,6 +88,17 @@ package struct NativeChannelPlatform: ChannelPlatform {
 
     package func save(_ targets: ChannelCopyTarget.Table) throws(FileError) {
         if let copyTargetPath { try ChannelDirectory.replace(copyTargetPath, with: ChannelCopyTarget.encoded(targets)) }
+    }
+
+    private var namesPath: String? { host.configuration.folder.map { "\($0)/\(ChannelNames.fileName)" } }
+
+    package func loadNames() throws(FileError) -> ChannelNames {
+        guard let namesPath, let content = try WholeFile.read(namesPath) else { return ChannelNames() }
+        do { return try ChannelNames.decoded(content) } catch { throw FileError(error, at: namesPath) }
+    }
+
+    package func save(_ names: ChannelNames) throws(FileError) {
+        if let namesPath { try ChannelDirectory.replace(namesPath, with: names.encoded) }
     }
 
     package var memberships: MembershipExchange.Table { host.memberships.withTable { $0 } }

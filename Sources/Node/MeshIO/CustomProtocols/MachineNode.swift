@@ -77,25 +77,19 @@ public final class MachineNode<Machine: StateMachine>: Sendable where Machine.Me
         if let stable = store.stable { restored.restore(stable) }
         var driver = NodeDriver(restored, recordStore: store)
         driver.take(.restarted, at: SystemClock.now)
-        var events: [TransportEvent] = []
-        var toSelf: [(content: [UInt8], from: NodeID)] = []
-        do throws(FileError) {
-            while !isStopping {
-                let now = SystemClock.now
-                for (bytes, peer) in exchange(&toSelf, with: []) + links.takeOwnMessages() {
-                    driver.take(.receive(RawMessage(bytes: bytes), from: peer), at: now)
-                }
-                events.removeAll(keepingCapacity: true)
-                for command in takeCommands() { driver.take(.command(command), at: now) }
-                Self.releaseEffects(&driver, &links, &toSelf, output)
-                try driver.settle(at: now)
-                Self.releaseEffects(&driver, &links, &toSelf, output)
-                links.wait(until: hasCommands || !toSelf.isEmpty ? .zero : driver.nextDeadline, into: &events)
+        var loop: Loop<Log>? = Loop(node: self, driver: driver, links: links)
+        let failure: FileError? = withoutActuallyEscaping(output) { output in
+            guard var loop = loop.take() else { return nil }
+            loop.output = output
+            do throws(FileError) {
+                try loop.iterate()
+                try loop.driver.close()
+                return nil
+            } catch {
+                return error
             }
-            try driver.close()
-        } catch {
-            throw .storage(error)
         }
+        if let failure { throw .storage(failure) }
     }
 
     private var isStopping: Bool { state.withLock { $0.isStopping } }
@@ -108,21 +102,50 @@ public final class MachineNode<Machine: StateMachine>: Sendable where Machine.Me
         }
     }
 
-    private static func releaseEffects<Log: FileRecordStore & ~Copyable>(
-        _ driver: inout NodeDriver<EncodingMachine<Machine>, Log>, _ links: inout TCPTransport,
-        _ toSelf: inout [(content: [UInt8], from: NodeID)], _ output: (Machine.Output) -> Void
-    ) {
-        while let effect = driver.nextOutgoingEffect() {
-            switch effect {
-            case .send(let message, to: let peer):
-                // The size is checked first, so that it is reported without a link too.
-                guard links.admits(byteCount: message.bytes.count, to: peer) else { continue }
-                if peer == links.identity.publicKey.id {
-                    toSelf.append((message.bytes, peer))
-                } else {
-                    links.send(own: message, to: peer)
+    private struct Loop<Log: FileRecordStore & ~Copyable>: ~Copyable, EventLoop where Log.Stable == Machine.Stable {
+        let node: MachineNode
+        var driver: NodeDriver<EncodingMachine<Machine>, Log>
+        var links: TCPTransport
+        var output: (Machine.Output) -> Void = { _ in }
+        var now: ClockReading = SystemClock.now
+        var toSelf: [(content: [UInt8], from: NodeID)] = []
+
+        mutating func beginIteration() -> Bool {
+            now = SystemClock.now
+            return !node.isStopping
+        }
+
+        mutating func perform(_ phase: LoopPhase) throws(FileError) {
+            switch phase {
+            case .receive:
+                for (bytes, peer) in exchange(&toSelf, with: []) + links.takeOwnMessages() {
+                    driver.take(.receive(RawMessage(bytes: bytes), from: peer), at: now)
                 }
-            case .output(let value): output(value)
+            case .takeRequests: for command in node.takeCommands() { driver.take(.command(command), at: now) }
+            case .release: release()
+            case .commit: try driver.settle(at: now)
+            case .checkLog, .checkStanding, .forward, .maintain: break
+            }
+        }
+
+        mutating func wait() {
+            var events: [TransportEvent] = []
+            links.wait(until: node.hasCommands || !toSelf.isEmpty ? .zero : driver.nextDeadline, into: &events)
+        }
+
+        private mutating func release() {
+            while let effect = driver.nextOutgoingEffect() {
+                switch effect {
+                case .send(let message, to: let peer):
+                    // The size is checked first, so that it is reported without a link too.
+                    guard links.admits(byteCount: message.bytes.count, to: peer) else { continue }
+                    if peer == links.identity.publicKey.id {
+                        toSelf.append((message.bytes, peer))
+                    } else {
+                        links.send(own: message, to: peer)
+                    }
+                case .output(let value): output(value)
+                }
             }
         }
     }

@@ -4,9 +4,7 @@ import MeshOverlay
 import MeshRoom
 
 /// The event loop of a node, which feeds inputs to the state machine, persists its records, and releases its effects.
-///
-/// Each iteration takes all waiting inputs at once, so that they share one write and one sync (group commit).
-struct NodeLoop<TransportType: Transport & ~Copyable, Log: CompactableStore & ~Copyable>: ~Copyable
+struct NodeLoop<TransportType: Transport & ~Copyable, Log: CompactableStore & ~Copyable>: ~Copyable, EventLoop
 where Log.Stable == MeshNode.Stable {
     var driver: NodeDriver<MeshNode, Log>
     var transport: TransportType
@@ -15,16 +13,16 @@ where Log.Stable == MeshNode.Stable {
     private let logging: Mesh.Logging?
     private var restart: NodeRestart
     let channels: ChannelHost
-    private let services: ServiceHost
-    private let copies: CopyKeeper
-    private let overlay: OverlayHost?
+    let services: ServiceHost
+    let copies: CopyKeeper
+    let overlay: OverlayHost?
     var peers: PeerTable = PeerTable()
     var room: GuestTable
-    private var space: SpaceMonitor
-    private var signer: GossipSigner?
+    var space: SpaceMonitor
+    var signer: GossipSigner?
     private var isolation: Isolation = Isolation()
     /// Whether the links or the members have changed since the links of broadcasts were last updated.
-    private var hasNewTopology: Bool = false
+    var hasNewTopology: Bool = false
     /// Whether a message of the failure detector may have added a link of broadcasts since then.
     private var hasSwimInput: Bool = false
     /// Whether the node was waiting for the repair of its log in the last iteration.
@@ -34,18 +32,23 @@ where Log.Stable == MeshNode.Stable {
     var counters = LoopCounters()
     private let metrics = NodeMetrics()
     private let startTime = SystemClock.now.elapsed
-    private var arrived: [TransportEvent] = []
+    private let standing: NodeStanding
+    /// The time of the current iteration.
+    private(set) var now: ClockReading = SystemClock.now
+    var arrived: [TransportEvent] = []
+    /// The messages of the iteration that are not the machine's.
+    var envelopes: [(content: [UInt8], from: NodeID)] = []
     private var requests: [Request] = []
+    /// The writes to the gossip state that wait for a first link, and until when at most.
+    private var delayed: (requests: [Request], deadline: Instant)?
 
     init(
         _ driver: consuming NodeDriver<MeshNode, Log>, _ transport: consuming TransportType, _ mailbox: RequestQueue,
         _ handler: RequestHandler, _ logging: Mesh.Logging?, _ restart: NodeRestart,
         _ channels: ChannelHost, _ services: ServiceHost, _ copies: CopyKeeper, _ room: GuestTable
     ) {
-        var handler = handler
-        handler.tracker.writeRefusal = restart.amnesiaGuard?.writeRefusal
-        channels.refuseEdits(because: handler.tracker.writeRefusal)
-        services.refuseWrites(because: handler.tracker.writeRefusal)
+        standing = services.configuration.standing
+        standing.writeRefusal = restart.amnesiaGuard?.writeRefusal(at: .zero)
         // From here on, requests are queued for the first iteration.
         mailbox.open(transport.alarm)
         channels.open { mailbox.post(.sendEnvelopes($0)) }
@@ -75,12 +78,12 @@ where Log.Stable == MeshNode.Stable {
     /// Runs until the application stops the node, its peers exclude it, or the disk fails.
     mutating func run() -> MeshError? {
         handler.applyTimes.unknownUpTo = driver.machine.raft?.log.lastIndex ?? .zero
-        driver.take(.restarted, at: SystemClock.now)
+        driver.take(.restarted, at: standing.now)
         hasNewTopology = overlay != nil
         var failure: MeshError?
         do throws(FileError) {
-            try checkSpace(at: SystemClock.now)
-            while !handler.isFinished && fatalFailure == nil { try runIteration() }
+            try checkSpace(at: standing.now)
+            try iterate()
             failure = fatalFailure
             if failure == nil { closeChannels() }
             restart.amnesiaGuard?.end(driver.machine)
@@ -90,6 +93,7 @@ where Log.Stable == MeshNode.Stable {
             failure = .storage(error)
         }
         mailbox.close()
+        for request in delayed?.requests ?? [] { request.refuse(.notRunning) }
         channels.close()
         services.close()
         handler.bft?.close()
@@ -106,37 +110,73 @@ where Log.Stable == MeshNode.Stable {
         if !envelopes.isEmpty { transport.wait(until: .zero, into: &arrived) }
     }
 
-    private mutating func runIteration() throws(FileError) {
+    mutating func beginIteration() throws(FileError) -> Bool {
+        guard !handler.isFinished, fatalFailure == nil else { return false }
         counters.iterations += 1
-        var now = SystemClock.now
+        now = standing.now
         if let failure = handler.bft?.failure { throw failure }
         if let due = driver.nextDeadline, Stall.isShown(byDelay: machineTime(now).elapsed - due) { copies.noteStall() }
+        return true
+    }
+
+    mutating func perform(_ phase: LoopPhase) throws(FileError) {
+        switch phase {
+        case .checkLog: try checkLog()
+        case .receive:
+            try updateGossipKeys()
+            takeArrived(at: now)
+        case .checkStanding: checkStanding()
+        case .forward: forward()
+        case .takeRequests: try advanceRequests()
+        case .release: releaseEffects(at: now)
+        case .commit:
+            let isWriting = driver.isWaitingForDisk
+            if isWriting { transport.wait(until: .zero, into: &arrived) }
+            let before = isWriting ? SystemClock.now.elapsed : .zero
+            try driver.settle(at: machineTime(now))
+            if isWriting { metrics.noteSync(SystemClock.now.elapsed - before) }
+        case .maintain: try maintain()
+        }
+    }
+
+    /// The guard is the node's one detector of a lost log, from which the channels and the services learn of it.
+    private mutating func checkLog() throws(FileError) {
         if handler.tracker.pausedAt == nil, try restart.checkLog(&driver, at: now) { didRestart(at: now) }
-        try updateGossipKeys()
-        takeArrived(at: now)
-        checkStanding()
         let isAmnesiac = driver.machine.raft?.isAmnesiac == true
         if !exchange(&wasAmnesiac, with: isAmnesiac), isAmnesiac { channels.noteLostLog() }
+        if isAmnesiac || standing.hasLostData { standing.hasLostData = copies.isRefillingAfterLoss }
+    }
+
+    private mutating func forward() {
         for peer in transport.takeRelinked() where peers.reachable.contains(peer) {
             channels.greet(peer)
             handler.bft?.greet(peer)
             greetBroadcasts(of: peer, at: now)
         }
-        var envelopes = transport.takeOwnMessages()
-        envelopes.removeAll { peers.suspension.contains($0.from) }
-        if !envelopes.isEmpty { space.take(from: &envelopes) }
+        envelopes = transport.takeOwnMessages()
+        envelopes.removeAll { [suspension = peers.suspension] in suspension.contains($0.from) }
+        if !envelopes.isEmpty {
+            space.take(from: &envelopes)
+            takeNotices()
+        }
+        var envelopes = exchange(&self.envelopes, with: [])
         room.unwrap(&envelopes) { transport.overview.connections[$0] != nil }
         if room.host != nil { serveGuests(&envelopes, at: now) }
         services.take(from: &envelopes)
         // A refresh that was asked for before a request must precede it.
         mailbox.take(&requests, doneCount: handler.takeDoneCount())
         services.refreshMembers(at: now.elapsed, node: driver.machine) { transport.overview }
-        channels.refreshCluster(at: now.elapsed, of: driver.machine) { Array(transport.overview.connections.keys) }
+        channels.refreshCluster(at: now.elapsed, of: driver.machine, layout: services.regions.layout) {
+            Array(transport.overview.connections.keys)
+        }
         if !envelopes.isEmpty {
             channels.receive(envelopes) { transport.overview.connections.mapValues(\.contact.key) }
         }
+    }
+
+    private mutating func advanceRequests() throws(FileError) {
         // A lease that serves a read must be valid after the read was requested, however long this thread was stalled.
-        if !requests.isEmpty { now = SystemClock.now }
+        if !requests.isEmpty { now = standing.now }
         takeRequests(at: now)
         if handler.tracker.beginPauseIfDue(at: now.elapsed) { beginPause(at: now) }
         takeRevoked(at: now)
@@ -153,16 +193,12 @@ where Log.Stable == MeshNode.Stable {
         try updateGossipKeys()
         while let probe = handler.tracker.members.nextProbe() { send(probe.message, to: probe.to) }
         takeCommands(at: now)
-        // Release the effects that need no sync before the disk write, so that peers write in parallel with this node.
-        releaseEffects(at: now)
-        if driver.isWaitingForDisk { transport.wait(until: .zero, into: &arrived) }
-        let isWriting = driver.isWaitingForDisk
-        let before = isWriting ? SystemClock.now.elapsed : .zero
-        try driver.settle(at: machineTime(now))
-        if isWriting { metrics.noteSync(SystemClock.now.elapsed - before) }
-        releaseEffects(at: now)
+    }
+
+    private mutating func maintain() throws(FileError) {
         handler.tracker.complete(driver.machine, at: now.elapsed)
         handler.deliverReports()
+        advanceNotices()
         if space.isDue(at: now.elapsed) {
             try checkSpace(at: now)
             releaseEffects(at: now)
@@ -170,12 +206,16 @@ where Log.Stable == MeshNode.Stable {
         if handler.bft == nil, now.elapsed >= isolation.nextCheck {
             handler.notifier.problems.check(&isolation, driver.machine, peers, transport.overview, at: now.elapsed)
         }
+    }
+
+    mutating func wait() {
         // The first wait may have consumed a request's wakeup.
         let isDue =
             restartIfNeeded(at: now) || hasNewTopology || !arrived.isEmpty || !handler.commands.isEmpty
             || mailbox.hasRequests || handler.bft?.failure != nil || handler.isFinished || services.needsMembers
             || room.host?.hasEvents == true || fatalFailure != nil
-        transport.wait(until: isDue ? .zero : nextDeadline, into: &arrived)
+        let deadline: Instant? = delayed.map { min($0.deadline, nextDeadline ?? $0.deadline) } ?? nextDeadline
+        transport.wait(until: isDue ? .zero : deadline, into: &arrived)
     }
 
     private mutating func takeRevoked(at now: ClockReading) {
@@ -185,6 +225,7 @@ where Log.Stable == MeshNode.Stable {
         handler.note(revoked: revoked, at: now.elapsed)
         channels.update(revoked: revoked)
         for peer in revoked { restart.amnesiaGuard?.state.revoked.insert(peer) }
+        for peer in revoked { handler.broadcasts.forget(peer) }
         services.invalidateMembers()
         for peer in revoked { removeGuest(peer, "its key is revoked", at: now) }
         for peer in revoked { handler.notifier.problems.clear(.revokedByMember, subject: "\(peer)") }
@@ -209,14 +250,16 @@ where Log.Stable == MeshNode.Stable {
 
     /// Refuses every kind of write while none could reach the cluster, and stops the node once that is final.
     private mutating func checkStanding() {
-        let standing = handler.bft?.standing
-        if standing == .shutOut { fatalFailure = .shutOut }
+        let vote: VoterStanding.Verdict = handler.bft?.standing ?? .member
+        if vote == .shutOut { fatalFailure = .shutOut }
         handler.tracker.members.clusterID = restart.amnesiaGuard?.clusterID ?? 0
-        let refusal = standing ?? .member == .member ? restart.amnesiaGuard?.writeRefusal : BFTHost.removedText
-        guard refusal != handler.tracker.writeRefusal else { return }
-        handler.tracker.writeRefusal = refusal
-        channels.refuseEdits(because: refusal)
-        services.refuseWrites(because: refusal)
+        let refusal: String? =
+            vote == .member ? restart.amnesiaGuard?.writeRefusal(at: now.elapsed) : BFTHost.removedText
+        if exchange(&handler.tracker.writeRefusal, with: refusal) != refusal { standing.writeRefusal = refusal }
+        let problem: String? = standing.clockProblem
+        guard exchange(&handler.tracker.datedWriteRefusal, with: problem) != problem else { return }
+        guard let problem else { return handler.notifier.problems.clear(.clockWrong) }
+        handler.notifier.problems.raise(.clockWrong, problem)
     }
 
     /// Starts a new incarnation if the recording is full, and retries the operations in flight.
@@ -268,7 +311,7 @@ where Log.Stable == MeshNode.Stable {
         room.send(message, to: peer)
     }
 
-    private func log(_ text: @autoclosure () -> String, at now: ClockReading) {
+    func log(_ text: @autoclosure () -> String, at now: ClockReading) {
         logging?.log(.transport, .info, driver.machine.id, at: now.wall, text())
     }
 
@@ -335,13 +378,22 @@ where Log.Stable == MeshNode.Stable {
         }
         handler.tracker.members.noteMessage(from: peer, at: now.elapsed)
         if case .gossip(let message) = message { handler.note(message, from: peer, driver.machine, at: now) }
-        if case .raft(let raft) = message, restart.amnesiaGuard?.state.admits(raft, from: peer) == false { return }
+        if case .raft(let raft) = message,
+            restart.amnesiaGuard?.state.admits(raft, from: peer, log: { driver.machine.raft?.log }) == false
+        {
+            return
+        }
         if hasNewTopology || hasSwimInput, message.mayCarryBroadcast { updateTopology(at: now) }
         if case .swim = message { hasSwimInput = true }
         driver.take(.receive(message, from: peer), at: now)
     }
 
     private mutating func takeRequests(at now: ClockReading) {
+        if let earlier = delayed.take() { requests = earlier.requests + requests }
+        if let deadline = restart.amnesiaGuard?.writeDelay(at: now.elapsed) {
+            delayed = (requests.filter(\.writesGossip), deadline)
+            requests.removeAll(where: \.writesGossip)
+        }
         for request in requests {
             if request.isOperation { counters.operations += 1 }
             if let text = objection(to: request) {
@@ -439,7 +491,7 @@ where Log.Stable == MeshNode.Stable {
         handler.commands.removeAll(keepingCapacity: true)
     }
 
-    private var hasLinksOnDemand: Bool { overlay == nil && transport.isSparse }
+    var hasLinksOnDemand: Bool { overlay == nil && transport.isSparse }
 
     private mutating func releaseEffects(at now: ClockReading) {
         while fatalFailure == nil, let effect = driver.nextOutgoingEffect() {
@@ -462,109 +514,6 @@ where Log.Stable == MeshNode.Stable {
                 }
                 handler.handle(output, at: now)
             }
-        }
-    }
-}
-
-// MARK: - Links
-
-extension NodeLoop where TransportType: ~Copyable, Log: ~Copyable {
-    private mutating func didConnect(_ peer: NodeID, at now: ClockReading) {
-        removeGuest(peer, "it has become a member", at: now)
-        room.forgetGateway(of: peer)
-        signer?.isDue = true
-        if !peers.linked.contains(peer) { peers.linked.append(peer) }
-        peers.lastSeen[peer] = now.wall
-        hasNewTopology = true
-        if !updateReachable(at: now).contains(peer) { channels.greet(peer) }
-        handler.bft?.greet(peer)
-        greetBroadcasts(of: peer, at: now)
-        handler.notifier.problems.clear(.revokedByMember, subject: "\(peer)")
-        // On-demand links come and go too often to reconcile over each.
-        let catchesUp = !hasLinksOnDemand || peers.linked.count == 1
-        handler.tracker.noteLink(with: peer, catchesUp: catchesUp, driver.machine, at: now.elapsed)
-        let reason = overlay?.reason(forLinkWith: peer)
-        log("linked with \(peer)" + (reason.map { ": \($0)" } ?? ""), at: now)
-        handler.notifier.publish(Mesh.Event(.connected, peer: peer, text: reason))
-    }
-
-    private mutating func greetBroadcasts(of peer: NodeID, at now: ClockReading) {
-        if driver.machine.hasTree { step(.broadcast(.greet(peer)), at: now) }
-    }
-
-    /// Tells the channels and the services which peers they can reach, and returns the new ones.
-    @discardableResult
-    private mutating func updateReachable(at now: ClockReading) -> [NodeID] {
-        guard let gained = peers.updateReachable(from: driver.machine, hasOverlay: overlay != nil) else { return [] }
-        for peer in gained { channels.identify(peer) { transport.overview.connections.mapValues(\.contact.key) } }
-        channels.update(linked: peers.reachable)
-        space.measureSoon()
-        for peer in gained {
-            channels.greet(peer)
-            monitorHeartbeats(of: peer, at: now)
-        }
-        if !gained.isEmpty { services.invalidateMembers() }
-        return gained
-    }
-
-    private mutating func didDisconnect(_ peer: NodeID, _ reason: String, at now: ClockReading) {
-        peers.linked.removeAll { $0 == peer }
-        hasNewTopology = true
-        updateReachable(at: now)
-        handler.tracker.noteLostLink(with: peer)
-        step(.raft(.reportUnreachable(peer)), at: now)
-        log("lost \(peer): \(reason)", at: now)
-        handler.notifier.publish(Mesh.Event(.disconnected, peer: peer, text: reason))
-    }
-
-    /// Adds a peer to the heartbeat detector, which starts only with the configured ones.
-    private mutating func monitorHeartbeats(of peer: NodeID, at now: ClockReading) {
-        guard let heartbeat = driver.machine.heartbeat, heartbeat.status(of: peer) == nil else { return }
-        step(.heartbeat(.addPeer(peer)), at: now)
-    }
-
-    /// Ends a pause, and returns whether there was one.
-    private mutating func resume(at now: ClockReading) -> Bool {
-        guard handler.tracker.resume() else { return false }
-        peers.suspension.isTotal = false
-        channels.setAllPaused(false)
-        services.setPaused(false)
-        copies.noteStall()
-        log("resumed", at: now)
-        handler.notifier.publish(Mesh.Event(.resumed))
-        applySuspension(at: now)
-        return true
-    }
-
-    private mutating func beginPause(at now: ClockReading) {
-        peers.suspension.isTotal = true
-        channels.setAllPaused(true)
-        services.setPaused(true)
-        applySuspension(at: now)
-        log("paused", at: now)
-        handler.notifier.publish(Mesh.Event(.paused))
-    }
-
-    private mutating func setSuspended(
-        _ isSuspended: Bool, _ peer: NodeID, at now: ClockReading
-    ) -> Result<Bool, MeshError> {
-        let wasSuspended = peers.suspension.peers.contains(peer)
-        guard wasSuspended || peers.open.contains(peer) || transport.overview.connections[peer] != nil else {
-            return .failure(.configuration("\(peer) is not a trusted peer of this node"))
-        }
-        if isSuspended { peers.suspension.peers.insert(peer) } else { peers.suspension.peers.remove(peer) }
-        applySuspension(at: now)
-        return .success(isSuspended != wasSuspended)
-    }
-
-    /// Gives up the suspended links, and uses those again that the transport kept open.
-    private mutating func applySuspension(at now: ClockReading) {
-        hasNewTopology = true
-        transport.suspend(peers.suspension, into: &arrived)
-        let reason = peers.suspension.isTotal ? "this node is paused" : "disconnected on request"
-        for peer in peers.linked where peers.suspension.contains(peer) { didDisconnect(peer, reason, at: now) }
-        for peer in peers.open where !peers.suspension.contains(peer) && !peers.linked.contains(peer) {
-            didConnect(peer, at: now)
         }
     }
 }

@@ -39,6 +39,12 @@ package final class CopyKeeper: Sendable {
         return runner?.read { $0.refilling ?? ($0.knows(lostLogCount: count) ? nil : []) }
     }
 
+    /// Whether the node has lost its log, and has neither heard from all members nor been told to do without them.
+    var isRefillingAfterLoss: Bool {
+        let count: UInt64 = lostLogCount
+        return runner?.read { !$0.knows(lostLogCount: count) || $0.refill?.lacksLostData == true } ?? false
+    }
+
     package var refill: Refill? { runner?.read(\.refill) }
 
     package var doubtful: [DataKind] { runner?.read(\.doubtful) ?? [] }

@@ -9,6 +9,8 @@ extension Mesh {
         var guarded = configuration
         let slot = AmnesiaHost.Slot()
         guarded.amnesiaGuard = slot
+        let standing: NodeStanding = NodeStanding()
+        standing.sign(as: transport.identity)
         guarded.bftHost = configuration.bft.map { BFTHost($0, id: configuration.node.id) }
         if configuration.bft != nil { (guarded.node.raft, guarded.node.distrustsPeers) = (nil, true) }
         let room = configuration.room.map { RoomHost($0, transport.identity) }
@@ -22,7 +24,7 @@ extension Mesh {
         if configuration.overlay != nil {
             guarded.node.broadcast?.timeToLive = max(timeToLive, Overlay.Settings.broadcastTimeToLive)
         }
-        self.init(guarded, delegate: delegate) { () throws(MeshError) in
+        self.init(guarded, delegate: delegate, standing: standing) { () throws(MeshError) in
             guard transport.identity.publicKey.id == configuration.node.id else {
                 throw .configuration("the id of the node must match its key: \(transport.identity.publicKey.id)")
             }
@@ -34,15 +36,15 @@ extension Mesh {
                 transport.isOpen = false
             }
             if let folder = configuration.folder { try Self.recordStart(in: folder, configuration, &transport) }
-            let links = try Self.listen(transport)
+            var links = try Self.listen(transport)
+            links.standing = standing
+            standing.beginComparingClocks()
             if let history = transport.history, let raft = configuration.node.raft {
                 history.watch(raft, transport, trusted: links.trust.contacts)
                 slot.value = history
             }
             return links
         }
-        channels.sign(as: transport.identity)
-        services.sign(as: transport.identity)
         channels.backups.transport = transport
     }
 

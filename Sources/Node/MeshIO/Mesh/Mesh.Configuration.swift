@@ -63,6 +63,8 @@ extension Mesh {
         package var space: SpaceGate = SpaceGate(id: NodeID(1), folder: nil, segmentBytes: 0)
         /// Set by the initializer for TCP.
         var amnesiaGuard: AmnesiaHost.Slot?
+        /// Each node replaces it by its own.
+        package var standing: NodeStanding = NodeStanding()
         /// Set by that initializer too, if there is a ``room``.
         var roomHost: RoomHost?
         /// Set by that initializer too, for ``bft``.

@@ -111,6 +111,8 @@ extension Mesh.Event.Kind {
     public static let problemCleared: Self = Self("problem-cleared")
     /// A broadcast or a direct message arrived.
     public static let message: Self = Self("message")
+    /// Some broadcasts of the peer have not arrived; the text says how many.
+    public static let messagesMissed: Self = Self("messages-missed")
     /// The peer acknowledged a direct message.
     public static let messageConfirmed: Self = Self("message-confirmed")
     /// The peer did not acknowledge a direct message, which may nevertheless have arrived.

@@ -47,10 +47,11 @@ public final class Mesh: Sendable {
 
     /// Creates a node; the public initializers, in `MeshRuntime`, supply the delegate.
     package init<TransportType: Transport & ~Copyable>(
-        _ configuration: Configuration, delegate: any NodeDelegate,
+        _ configuration: Configuration, delegate: any NodeDelegate, standing: NodeStanding = NodeStanding(),
         transport makeTransport: @escaping @Sendable () throws(MeshError) -> TransportType
     ) {
         var configuration = configuration
+        configuration.standing = standing
         self.events = EventHub(limit: configuration.maxEvents)
         configuration.problems = ProblemRegistry(events: events, limit: configuration.maxEvents)
         if let write = configuration.logging?.write {
@@ -270,6 +271,7 @@ extension Mesh {
         var restart = restart
         restart.amnesiaGuard = configuration.amnesiaGuard?.take(reportingTo: problems)
         let notifier = Notifier(events: events, problems: problems)
+        configuration.standing.hasLostData = copies.isRefillingAfterLoss
         let handler = RequestHandler(configuration, notifier, SecureInbox(services, mailbox))
         let (alarm, guests) = (transport.alarm, GuestTable(configuration.roomHost, id: id))
         var loop = NodeLoop(

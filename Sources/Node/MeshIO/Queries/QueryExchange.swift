@@ -22,6 +22,8 @@ package final class QueryExchange: Sendable {
     private let state: Mutex<State> = Mutex(State())
 
     /// Starts to answer queries about a node.
+    package var node: Mesh? { state.withLock { $0.mesh } }
+
     func attach(_ mesh: Mesh) { state.withLock { $0.mesh = mesh } }
 
     /// The configuration of the node's links, from which a backup takes the members' keys.

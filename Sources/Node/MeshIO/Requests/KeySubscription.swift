@@ -52,11 +52,12 @@ package final class KeySubscription: Sendable {
         return isFull
     }
 
-    /// Removes and returns the next message, if there is one, with the number of those dropped just before it.
+    func noteMissed(_ count: Int) { state.withLock { $0.missedCount += min(count, .max - $0.missedCount) } }
+
+    /// Removes and returns the next message, if there is one, with the number of those lost since the last.
     package func takeMessage() -> (message: Mesh.Message, missedCount: Int)? {
         state.withLock { state in
-            defer { state.missedCount = 0 }
-            return state.messages.popFirst().map { ($0, state.missedCount) }
+            state.messages.popFirst().map { ($0, exchange(&state.missedCount, with: 0)) }
         }
     }
 

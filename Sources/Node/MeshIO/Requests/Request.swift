@@ -112,7 +112,7 @@ package final class RequestQueue: Sendable {
     }
 
     /// Wakes the loop only after `body`, which must not block, so that its requests share their messages and a sync.
-    func batch(_ body: () -> Void) {
+    package func batch(_ body: () -> Void) {
         state.withLock { $0.batchCount += 1 }
         body()
         let wakeup: Wakeup? = state.withLock { state in

@@ -5,6 +5,8 @@ extension Mesh.Problem.Kind {
     static let valueIncomplete: Self = Self("gossip-value-incomplete")
     /// The Raft group has fewer voters than it wants, and no learner could be promoted.
     static let votersMissing: Self = Self("voters-missing")
+    /// Some broadcasts of the node that is the subject have not arrived.
+    static let messagesMissed: Self = Self("messages-missed")
 }
 
 /// Connects a ``RequestTracker`` with the application: it keeps the callbacks, and publishes the node's events.
@@ -23,6 +25,7 @@ package struct RequestHandler {
     private(set) var duplicateCommands = DuplicateCommandIndices()
     private var secureInbox: SecureInbox
     var applyTimes: ApplyTimes = ApplyTimes()
+    var broadcasts: BroadcastTally = BroadcastTally(run: .random(in: 0 ... .max))
     private let id: NodeID
     private var shutdown = GracefulShutdown()
 
@@ -43,7 +46,9 @@ package struct RequestHandler {
     }
 
     /// The next deadline, at which the handler must run even without an event.
-    var nextDeadline: Instant? { [tracker.nextDeadline, shutdown.nextDeadline].lazy.compactMap { $0 }.min() }
+    var nextDeadline: Instant? {
+        [tracker.nextDeadline, shutdown.nextDeadline, broadcasts.nextDeadline].lazy.compactMap { $0 }.min()
+    }
 
     /// Whether the shutdown that the application requested has finished.
     var isFinished: Bool { shutdown.isFinished }
@@ -176,7 +181,7 @@ extension RequestHandler {
         case .gossip(.ignored(let reason)): notifier.report(reason)
         case .swim(let output): notifier.handle(output)
         case .heartbeat(let output): notifier.handle(output, decidesMembership: !enabled.swim)
-        case .broadcast(let output): handle(output)
+        case .broadcast(let output): handle(output, at: time.elapsed)
         case _: break
         }
     }
@@ -206,10 +211,22 @@ extension RequestHandler {
         if !secureInbox.take(envelope, deliver: deliver) { deliver(Mesh.Message(envelope, isToAll: isToAll)) }
     }
 
-    private mutating func handle(_ output: Broadcast.Output) {
+    mutating func reportMissedBroadcasts(at now: Instant) {
+        for (sender, count) in broadcasts.takeGaps(at: now) {
+            let text: String = "\(count) \(count == 1 ? "broadcast" : "broadcasts") of \(sender) did not arrive"
+            for subscription in subscriptions.values { subscription.noteMissed(count) }
+            notifier.publish(Mesh.Event(.messagesMissed, peer: sender, text: text))
+            notifier.problems.report(.messagesMissed, subject: "\(sender)", text)
+        }
+    }
+
+    private mutating func handle(_ output: Broadcast.Output, at now: Instant) {
         guard !secureInbox.concernsReceipt(output) else { return }
         switch output {
-        case .delivered(let envelope): publish(envelope, isToAll: true)
+        case .sent(let id, _): broadcasts.noteSent(id)
+        case .delivered(let envelope):
+            broadcasts.noteArrival(envelope.id, at: now)
+            publish(envelope, isToAll: true)
         case .received(let envelope): publish(envelope, isToAll: false)
         case .confirmed(let id, by: let node):
             notifier.publish(Mesh.Event(.messageConfirmed, peer: node, messageID: id))
@@ -218,7 +235,7 @@ extension RequestHandler {
             notifier.problems.report(
                 .messageUndeliverable, subject: "\(node)", isLogged: false, "\(node) did not acknowledge a message")
         case .ignored(let reason, from: let peer): notifier.report(reason, from: peer)
-        case .sent, .sentDirect, .rejected, .ended: break
+        case .sentDirect, .rejected, .ended: break
         }
     }
 }

@@ -63,7 +63,7 @@ final class RegionHost: Sendable {
             case .auditing(let nodes): "they move once \(names(nodes)) and all other members have every copy in place"
             case .guests(let nodes): "tabs know no regions, and \(names(nodes)) serves a room"
             }
-        return "the replicas of the DHT and the vault are not spread over the regions as set; \(cause)"
+        return "the replicas of the DHT, the vault and channels are not spread over the regions as set; \(cause)"
     }
 }
 

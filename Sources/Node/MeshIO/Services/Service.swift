@@ -163,7 +163,7 @@ package final class Service<Machine: ServiceMachine>: AnyService {
             case .starting:
                 isStarting = true
                 outputs.reopen()
-                thread.async { [self] in finish(ServiceLoop.run(self)) }
+                thread.async { [self] in finish(ServiceThread.run(self)) }
             }
             needsWakeup = state.queue.isIdle
             return change(&state)

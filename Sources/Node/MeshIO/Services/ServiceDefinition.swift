@@ -12,9 +12,7 @@ package struct ServiceDefinition<Machine: ServiceMachine>: AnyServiceDefinition 
     /// Creates the machine, on the service's thread; the host then restores it from its log.
     let makeMachine: @Sendable (ServiceContext) -> Machine
     /// Sees the machine on the service's thread once it is restored, and whenever all its effects are released.
-    var observe: (@Sendable (Machine) -> Void)?
-    /// Does the same for a service that any node may start, and so needs to be told its host.
-    var observeOnHost: (@Sendable (Machine, ServiceHost) -> Void)?
+    var observe: (@Sendable (Machine, ServiceHost) -> Void)?
     /// Returns the command that tells a service with replicas over which regions it spreads them.
     var layoutCommand: (@Sendable (Regions.Layout) -> Machine.Command)?
     /// Returns whether the machine may see a peer's message; it runs on the service's thread, and must not block.
@@ -57,10 +55,10 @@ package struct ServiceDefinition<Machine: ServiceMachine>: AnyServiceDefinition 
         return definition
     }
 
-    /// Returns the definition with this ``observeOnHost``.
+    /// Returns the definition with this ``observe``.
     func observing(_ observe: @escaping @Sendable (Machine, ServiceHost) -> Void) -> Self {
         var definition: Self = self
-        definition.observeOnHost = observe
+        definition.observe = observe
         return definition
     }
 

@@ -20,10 +20,8 @@ package final class ServiceHost: Sendable {
     }
 
     private struct State {
-        var writeRefusal: String?
         /// The number of attempts to leave the cluster that are in progress.
         var departureCount: Int = 0
-        var identity: Identity?
         /// `nil` while the node is not running.
         var send: (@Sendable ([ChannelEnvelope]) -> Void)?
         var alarm: Wakeup?
@@ -45,11 +43,10 @@ package final class ServiceHost: Sendable {
         (self.configuration, groupMessages) = (configuration, EventHub(limit: configuration.maxEvents))
     }
 
-    package func sign(as identity: Identity) { state.withLock { $0.identity = identity } }
-
     /// Why the node accepts no writes; `nil` if it does.
     package var writeRefusal: MeshError? {
-        state.withLock { $0.writeRefusal ?? ($0.departureCount > 0 ? "this node is leaving its cluster" : nil) }
+        let departure: String? = state.withLock { $0.departureCount > 0 } ? "this node is leaving its cluster" : nil
+        return (configuration.standing.writeRefusal ?? configuration.standing.clockProblem ?? departure)
             .map { .configuration($0) }
     }
 
@@ -58,11 +55,8 @@ package final class ServiceHost: Sendable {
 
     package func cancelDeparture() { state.withLock { $0.departureCount = max(0, $0.departureCount - 1) } }
 
-    /// Refuses further writes with an explanation, or with `nil` accepts them again.
-    func refuseWrites(because reason: String?) { state.withLock { $0.writeRefusal = reason } }
-
     /// The node's identity; `nil` for an in-process node, which cannot run services.
-    package var identity: Identity? { state.withLock { $0.identity } }
+    package var identity: Identity? { configuration.standing.identity }
 
     /// The directory of a service's log; `nil` if the node stores nothing.
     func folder(of name: String) -> String? { configuration.folder.map { "\($0)/\(name)" } }
@@ -101,7 +95,7 @@ package final class ServiceHost: Sendable {
 
     private func instance(of definition: any AnyServiceDefinition) -> (any AnyService)? {
         state.withLock { state in
-            guard state.send != nil, state.identity != nil else { return nil }
+            guard state.send != nil, identity != nil else { return nil }
             if let service = state.services[definition.tag] { return service }
             state.services[definition.tag] = definition.makeService(in: self)
             return state.services[definition.tag]
@@ -122,7 +116,7 @@ package final class ServiceHost: Sendable {
 
     package var connection: Connection? {
         state.withLock { state in
-            guard let identity = state.identity, let send = state.send else { return nil }
+            guard let identity, let send = state.send else { return nil }
             return Connection(identity: identity, send: send)
         }
     }
@@ -196,7 +190,7 @@ package final class ServiceHost: Sendable {
     /// Stops all services, and waits until their files are released.
     func close() {
         let services = state.withLock { state in
-            defer { state = State(identity: state.identity) }
+            defer { state = State() }
             return state.services
         }
         for service in services.values { service.close() }

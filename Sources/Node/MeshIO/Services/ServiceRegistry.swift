@@ -34,7 +34,8 @@ extension ServiceDefinition where Machine == Vault.Node {
         Vault.Node(identity: $0.node, nonce: $0.seed)
     }.countingNewData { command in
         guard case .request(_, let request) = command, [.put, .create].contains(request.kind) else { return nil }
-        return request.value.count
+        // A member's removal from a document needs a new key.
+        return request.name.hasPrefix(Vault.DocumentKeys.prefix) && request.kind == .put ? nil : request.value.count
     }.spreading { .layout($0) }
 }
 

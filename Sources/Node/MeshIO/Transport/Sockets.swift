@@ -4,7 +4,7 @@ import MeshCore
 
 /// Wrappers around the socket system calls.
 package enum Sockets {
-    static let nonblocking = Int32(SOCK_NONBLOCK.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
+    package static let nonblocking = Int32(SOCK_NONBLOCK.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
 
     private static func open(_ kind: __socket_type, for endpoint: SocketAddress) -> Int32 {
         socket(endpoint.isIPv4 ? AF_INET : AF_INET6, Int32(kind.rawValue) | nonblocking, 0)
@@ -156,7 +156,7 @@ extension Sockets {
     /// - Parameters:
     ///   - withBuffer: Calls its argument with a buffer to fill, and returns its result.
     ///   - take: Consumes this many bytes from that buffer; returns `false` to stop reading.
-    static func read(
+    package static func read(
         _ descriptor: Int32, withBuffer: ((UnsafeMutableRawPointer, Int) -> Int) -> Int, take: (Int) -> Bool
     ) -> StreamState {
         var budget = 1 << 20
@@ -178,7 +178,7 @@ extension Sockets {
     }
 
     /// Reads from a stream through a scratch buffer.
-    static func read(
+    package static func read(
         _ descriptor: Int32, by buffer: inout [UInt8], take: (ArraySlice<UInt8>) -> Bool
     ) -> StreamState {
         unsafe read(

@@ -54,9 +54,12 @@ extension TCPTransport {
         return next
     }
 
-    /// Handles a pong, which proves that a waiting successor is a copy.
-    mutating func notePong(of link: Link, at now: Instant, into events: inout [TransportEvent]) {
-        link.health.notePong(at: now)
+    /// Handles a pong, which has the peer's time, and proves that a waiting successor is a copy.
+    mutating func notePong(_ body: [UInt8], of link: Link, at now: Instant, into events: inout [TransportEvent]) {
+        var reader: WireReader = WireReader(body)
+        if let start = link.health.notePong(at: now), let peer = link.key?.id, let time = try? reader.signed() {
+            standing.noteClock(Instant(nanoseconds: time), of: peer, since: start)
+        }
         guard let key = link.key, let peer = peers[key.id], peer.link === link, let successor = peer.successor,
             successor.challenge.provesCopy(pongCount: link.health.pongCount)
         else { return }

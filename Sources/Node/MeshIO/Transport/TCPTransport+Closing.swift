@@ -112,6 +112,7 @@ extension TCPTransport {
         guard peer.link === link else { return }
         peer.link = nil
         trustExchange.closeLink(with: id)
+        standing.noteClosedLink(with: id)
         noteClosedLink(with: id)
         linkCount -= 1
         guard isFailure || overlay?.connector.plain.contains(id) == true else { return }
@@ -134,6 +135,7 @@ extension TCPTransport {
         for id in revoked {
             if let link = peers[id]?.link ?? peers[id]?.dial { disconnect(link, .revoked, at: now, into: &events) }
             peers[id] = nil
+            standing.forgetClock(of: id)
         }
         revoked = []
         saveTrust(at: now)

@@ -93,6 +93,7 @@ extension TCPTransport {
     private mutating func sendHello(_ link: Link, to key: PublicKey) {
         var hello = trustExchange.hello(for: key, instance: instance, isLoopback: link.remote.isLoopback)
         (hello.wireVersion, hello.datagramPort) = (wireVersion, datagramPort)
+        hello.time = SystemClock.now.wall
         history?.state.exchange.complete(&hello, for: key.id)
         LinkFrame.append(.hello, to: &link.outgoing) { hello.encode(into: &$0) }
         markDirty(link)
@@ -104,7 +105,8 @@ extension TCPTransport {
     ) {
         guard let key = link.key else { return }
         guard !hello.isOutdated else { return disconnect(link, .outdatedPeer, at: now, into: &events) }
-        if let refusal = updateTrust({ $0.verify(key, hello, at: SystemClock.now.wall) }) {
+        let time: Instant = standing.now.wall
+        if let refusal = updateTrust({ $0.verify(key, hello, at: time) }) {
             history?.state.exchange.noteRefused(key, hello, as: refusal)
             return disconnect(link, refusal, at: now, into: &events)
         }
@@ -133,6 +135,7 @@ extension TCPTransport {
         overlay?.connector.noteChange(of: key.id)
         if !link.isInitiator { sendHello(link, to: key) }
         link.phase = .open
+        standing.noteClock(hello.time, of: key.id, since: link.startTime)
         noteStart(hello, of: key.id)
         if link.isSearch { hostSearch.end(at: link.remote, isLinked: true, now) }
         updateTrust { $0.openLink(with: key, hello, isInitiator: link.isInitiator, isLoopback: isLoopback) }

@@ -160,9 +160,9 @@ extension TCPTransport {
         case (.ping, .open):
             // A peer that pings without reading must not fill the memory with pongs.
             guard link.waitingBytes < limits.queueBytes else { return }
-            LinkFrame.append(.pong, to: &link.outgoing)
+            LinkFrame.append(.pong, to: &link.outgoing) { $0.signed(SystemClock.now.wall.nanoseconds) }
             markDirty(link)
-        case (.pong, .open): notePong(of: link, at: now, into: &events)
+        case (.pong, .open): notePong(body, of: link, at: now, into: &events)
         case (.copied, .open): events.append(.refused(identity.publicKey.id, .idTaken))
         case (.trustUpdates, .open), (.certificates, .open):
             if !receiveTrust(kind, body, from: link) { disconnect(link, .malformedFrame, at: now, into: &events) }

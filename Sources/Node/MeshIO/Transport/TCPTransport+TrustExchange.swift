@@ -96,6 +96,7 @@ extension TCPTransport {
                 nextCheck = .zero
             case .ignored(.trusted(let contact), let peer): reportIgnored("admission of \(contact.key.id)", from: peer)
             case .ignored(.revoked(let key), let peer): reportIgnored("revocation of \(key.id)", from: peer)
+            case .ignored(.usedToken, _): break
             }
         }
     }

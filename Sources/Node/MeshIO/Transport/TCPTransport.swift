@@ -41,6 +41,8 @@ public struct TCPTransport: ~Copyable, Transport {
     let instance: UInt64
     var history: AmnesiaHost?
     var hasNewHistory = false
+    /// Gets the clocks of the peers.
+    var standing: NodeStanding = NodeStanding()
     /// The wire version that the node announces; tests override it.
     package var wireVersion = WireVersion.newest
     var trustExchange: TrustExchange

@@ -7,7 +7,7 @@ import MeshCore
 /// The loop polls the descriptor together with its sockets. Several signals before the next poll count as one.
 public final class Wakeup: Sendable {
     /// The descriptor to poll for reading.
-    let descriptor: Int32
+    package let descriptor: Int32
 
     public init() {
         descriptor = eventfd(0, O_NONBLOCK | O_CLOEXEC)

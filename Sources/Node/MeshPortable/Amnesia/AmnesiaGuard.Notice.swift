@@ -8,6 +8,14 @@ extension AmnesiaGuard {
         /// The peer has seen the node in this term, and with this entry unless the index is 0.
         case missingProgress(NodeID, term: UInt64, index: UInt64)
         case runningGroup(leader: NodeID)
+
+        /// The peer that remembers what is lost.
+        var witness: NodeID? {
+            switch self {
+            case .missingStart(let peer), .missingProgress(let peer, _, _): peer
+            case .ownHistory, .runningGroup: nil
+            }
+        }
     }
 
     /// Why no leader has repaired a lost log.

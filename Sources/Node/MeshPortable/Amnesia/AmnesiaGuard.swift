@@ -85,6 +85,12 @@ package struct AmnesiaGuard: Sendable {
         _modify { yield &exchange.history }
     }
 
+    /// Whether the folder is a copy and no member has answered yet, so that the original may be running.
+    package var mayBeSecondProcess: Bool { !hold.required.isEmpty && exchange.peers.isEmpty }
+
+    /// The time by which a running member has linked.
+    package var linkDeadline: Instant { hold.deadline }
+
     /// The linked peers whose logs descend from the same founding as this node's.
     package var peersWithSameLog: [NodeID] { divergence.relatives(in: exchange) }
 
@@ -99,12 +105,23 @@ package struct AmnesiaGuard: Sendable {
     }
 
     /// Remembers how far a peer has got, and returns whether the node may process its message.
-    package mutating func admits(_ message: Raft.Message, from peer: NodeID) -> Bool {
+    ///
+    /// - Parameter log: Is asked for only until the node has committed an entry of the message's term.
+    package mutating func admits(_ message: Raft.Message, from peer: NodeID, log: () -> Raft.Log?) -> Bool {
         if let mark = LogMark(message), !exchange.unreported.contains(peer) { history.raiseMark(of: peer, to: mark) }
         guard divergence.admits(message, from: peer, &exchange) else { return false }
-        guard hold.isActive else { return true }
-        if case .append = message { leader = peer }
-        return hold.admits(message)
+        if hold.isActive {
+            if case .append = message { leader = peer }
+            guard hold.admits(message) else { return false }
+        }
+        let term: Raft.Term
+        switch message {
+        case .append(let append): term = append.term
+        case .snapshot(let snapshot): term = snapshot.term
+        case _: return true
+        }
+        guard term.rawValue > history.committed.term, let log = log() else { return true }
+        return !divergence.isOverwritten(log, by: message, from: peer, &exchange)
     }
 
     /// Whether ``advance(_:at:)`` has work; that copies the Raft state, so a healthy node does it once a second.
@@ -123,7 +140,10 @@ package struct AmnesiaGuard: Sendable {
         if initial == nil { begin(status, at: now) }
         if !status.isAmnesiac, !isAmnesiac, let found = findLoss(status) {
             evidence = found.evidence
-            if found.stateAfterLoss != LogState(status) { notices.append(.lateDetection) }
+            if found.stateAfterLoss != LogState(status) {
+                notices.append(.lateDetection)
+                exchange.lateWitness = found.evidence.witness
+            }
             return .becomeAmnesiac
         }
         let isDue = hasNews || now >= nextSave
@@ -152,9 +172,10 @@ package struct AmnesiaGuard: Sendable {
     }
 
     /// Updates the marks before the node stops, and returns whether the host should save the history.
-    package mutating func end(_ status: Raft.Status) -> Bool {
+    package mutating func end(_ raft: Raft.Node) -> Bool {
         guard initial != nil else { return false }
-        history.ownMark = LogMark(status)
+        history.ownMark = LogMark(raft.status)
+        divergence.noteCommitted(raft.status, raft.log, &exchange)
         return true
     }
 
@@ -238,7 +259,7 @@ package struct AmnesiaGuard: Sendable {
         leaderlessSince = nil
         guard isAmnesiac else {
             history.noteRepair(at: status.commitIndex)
-            evidence = nil
+            (evidence, exchange.lateWitness) = (nil, nil)
             return notices.append(.repaired)
         }
         hold = VotingHold()

@@ -50,7 +50,7 @@ struct DivergenceGuard: Sendable {
         guard status.lastIndex == .zero else { return }
         // An empty log has no history, even if the file beside it has survived.
         exchange.history.clusterID = 0
-        exchange.history.divergedFrom = nil
+        (exchange.history.divergedFrom, exchange.history.committed) = (nil, LogEnd())
         mayFound = true
     }
 
@@ -79,6 +79,30 @@ struct DivergenceGuard: Sendable {
         return true
     }
 
+    /// Returns whether a leader's message would replace entries that may be acknowledged, and then diverges.
+    ///
+    /// Only a leader that was elected with a forgotten vote or entry lacks one that is committed.
+    mutating func isOverwritten(
+        _ log: Raft.Log, by message: Raft.Message, from peer: NodeID, _ exchange: inout LogExchange
+    ) -> Bool {
+        let committed: LogEnd = exchange.history.committed
+        guard committed.index > 0, log.term(at: Raft.LogIndex(committed.index))?.rawValue == committed.term else {
+            return false
+        }
+        switch message {
+        case .append(let append) where log.term(at: append.prevIndex) == append.prevTerm:
+            let conflict: Raft.Entry? = append.entries.first { log.term(at: $0.index) ?? $0.term != $0.term }
+            guard let conflict, conflict.index.rawValue <= committed.index || exchange.hasWitnessedLoss else {
+                return false
+            }
+        // A snapshot does not show which entries it covers.
+        case .snapshot where exchange.hasWitnessedLoss: break
+        case _: return false
+        }
+        (exchange.history.divergedFrom, hasChanged) = (peer, true)
+        return true
+    }
+
     /// Acts on what the peers have sent.
     ///
     /// - Parameter comparing: Whether to renew the node's summary, and to compare those of the peers.
@@ -87,6 +111,7 @@ struct DivergenceGuard: Sendable {
         _ status: Raft.Status, _ log: Raft.Log, comparing: Bool, _ exchange: inout LogExchange
     ) -> Bool {
         if comparing { compare(status, log, &exchange) }
+        noteCommitted(status, log, &exchange)
         if exchange.history.clusterID == 0, exchange.history.divergedFrom == nil {
             adopt(proposedClusterID(status, log, exchange), &exchange)
         }
@@ -108,6 +133,18 @@ struct DivergenceGuard: Sendable {
         }
         defer { hasChanged = false }
         return hasChanged
+    }
+
+    mutating func noteCommitted(_ status: Raft.Status, _ log: Raft.Log, _ exchange: inout LogExchange) {
+        let known: LogEnd = exchange.history.committed
+        // After a restart, the commit index begins again at the snapshot.
+        let isKept: Bool = log.term(at: Raft.LogIndex(known.index))?.rawValue == known.term
+        guard status.commitIndex.rawValue > known.index || !isKept, let term = log.term(at: status.commitIndex) else {
+            return
+        }
+        exchange.history.committed = LogEnd(term, status.commitIndex)
+        // An entry of the current leader follows all that the node had.
+        if term == status.term, status.leader != nil { exchange.hasWitnessedLoss = false }
     }
 
     /// Whether a peer with another history leads the node's own group, and is not merely a deposed leader.

@@ -50,6 +50,7 @@ extension IncarnationHistory {
         case "start-state" where numbers.count >= 4:
             startStates[first] = LogState(term: numbers[1], lastIndex: numbers[2], hasVoted: numbers[3] != 0)
         case "met" where numbers.count >= 2: meetings[NodeID(first)] = numbers[1]
+        case "committed" where numbers.count >= 2: committed = LogEnd(term: first, index: numbers[1])
         case "new": isNew = true
         case "cluster": clusterID = first
         case "diverged-from": divergedFrom = NodeID(first)
@@ -70,6 +71,7 @@ extension IncarnationHistory {
         }
         if isNew, ownMark.term == 0 { text += Self.line("new", [1]) }
         text += Self.line("progress", [repairIndex] + ownMark.numbers)
+        if committed.index > 0 { text += Self.line("committed", [committed.term, committed.index]) }
         for (peer, record) in last {
             text += Self.line("peer", [peer.rawValue, record.startCount, record.startNumber])
             text += Self.line("peer-progress", [peer.rawValue, record.repairIndex] + record.mark.numbers)

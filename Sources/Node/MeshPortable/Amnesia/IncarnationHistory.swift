@@ -45,6 +45,8 @@ package struct IncarnationHistory: Sendable {
     var ownMark: LogMark = LogMark() { didSet { if ownMark != oldValue { hasChanged = true } } }
     /// The commit index at the end of the node's last repair, which orders repairs even across the loss of this file.
     var repairIndex: UInt64 = 0
+    /// The last entry that the node has known to be committed, which Raft itself forgets at a restart.
+    var committed: LogEnd = LogEnd() { didSet { if committed != oldValue { hasChanged = true } } }
     /// Identifies the founding, restore or recovery from which the log descends; 0 while it is unknown.
     package internal(set) var clusterID: UInt64 = 0 { didSet { if clusterID != oldValue { hasChanged = true } } }
     /// The peer that revealed that the log has another history than the cluster's.

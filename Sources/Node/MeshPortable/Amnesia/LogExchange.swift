@@ -52,6 +52,10 @@ package struct LogExchange: Sendable {
     var formerPeer: NodeID?
     /// Such a node that this one has never met, or that remembers a start which this one does not list.
     var forgottenPeer: PublicKey?
+    /// The peer whose record has revealed a loss only after this node had taken part in Raft again.
+    var lateWitness: NodeID?
+    /// Whether this node is such a witness for a peer, so that it may have the only copy of any of its entries.
+    var hasWitnessedLoss: Bool = false
     /// The peers whose reports the guard has not seen.
     var newReports: [NodeID] = []
     /// The reports to send before any further message; the host drains it.
@@ -92,6 +96,7 @@ package struct LogExchange: Sendable {
     package mutating func receive(_ report: LogReport, from id: NodeID) -> Bool {
         guard let peer = peers[id], peer.isOpen else { return false }
         unreported.remove(id)
+        if report.wasRevealedLate { hasWitnessedLoss = true }
         peers[id]?.report = report
         peers[id]?.summary = report.summary
         newSummaries.insert(id)
@@ -146,7 +151,7 @@ package struct LogExchange: Sendable {
             peers[id]?.isAnswered = true
             guard peer.starts != nil, peer.isOpen else { continue }
             var report = report
-            report.summary = summary
+            (report.summary, report.wasRevealedLate) = (summary, id == lateWitness)
             if let conflict = peer.conflict { report.summary?.samples.append(conflict) }
             outgoing.append((report, id))
         }

@@ -33,6 +33,8 @@ package struct LogReport: Sendable {
     /// A checksum of the voters in the node's configuration.
     var voters: UInt64
     var summary: LogSummary?
+    /// Whether the sender had taken part in Raft again before the receiver's record revealed its loss.
+    var wasRevealedLate: Bool = false
 }
 
 extension LogReport {
@@ -54,6 +56,7 @@ extension LogReport: WireCodable {
         }
         writer.flag(summary != nil)
         summary?.encode(into: &writer)
+        if wasRevealedLate { writer.flag(true) }
     }
 
     /// Reads the fields of this version, and ignores additional ones of later versions.
@@ -63,6 +66,7 @@ extension LogReport: WireCodable {
             end: LogEnd(term: try reader.number(), index: try reader.number()), isAmnesiac: try reader.number() != 0,
             voters: try reader.number())
         if reader.remaining > 0, try reader.flag() { summary = try LogSummary(from: &reader) }
+        if reader.remaining > 0 { wasRevealedLate = try reader.flag() }
         _ = reader.rest()
     }
 }

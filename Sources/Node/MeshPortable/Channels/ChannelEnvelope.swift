@@ -33,6 +33,13 @@ package struct ChannelEnvelope: Sendable {
         content.count > 1 && content[0] == version && Int(content[1]) > Channel.Address.nameLimit
     }
 
+    /// The channel's name in a message or a probe; `nil` in any other content.
+    var channel: Bytes? {
+        guard content.first == Self.version || ChannelProbe.isProbe(content) else { return nil }
+        var reader = WireReader(Bytes(content, in: (content.first == Self.version ? 1 : 2)..<content.count))
+        return try? reader.bytes(limit: Channel.Address.qualifiedLimit)
+    }
+
     /// Decodes the channel name and the message, or returns `nil` if the content is not a valid envelope.
     package func decoded() -> (channel: Bytes, message: Channel.Message)? { Self.decoded(content) }
 

@@ -69,6 +69,8 @@ package struct Refill: Sendable {
 
     package var hasLostData: Bool { peers.hasLostData }
 
+    package var lacksLostData: Bool { hasLostData && !isReady }
+
     func unheard(in view: ClusterView) -> [NodeID] { peers.unheard(in: view) }
 
     /// The kinds of which something is not known to have arrived.

@@ -91,6 +91,18 @@ public struct Trust: Hashable, Sendable {
         return nil
     }
 
+    var tokenUpdates: [LinkFrame.TrustUpdate] {
+        usedTokens.map { .usedToken($0.value.key, serial: $0.key, expiry: $0.value.expiry) }
+    }
+
+    /// Keeps a peer's word on the one token with which a known node has joined, and returns whether that is new.
+    mutating func adoptUsedToken(_ serial: UInt64, by key: PublicKey, expiry: UInt64) -> Bool {
+        guard entries[key.id] != nil, usedTokens[serial] == nil, !usedTokens.values.contains(where: { $0.key == key })
+        else { return false }
+        noteUsedToken(serial, by: key, expiry: expiry)
+        return true
+    }
+
     /// Refuses the token with this serial number from now on.
     package mutating func noteUsedToken(_ serial: UInt64, by key: PublicKey, expiry: UInt64) {
         usedTokens[serial] = UsedToken(key: key, expiry: expiry)

@@ -135,6 +135,12 @@ extension ChunkedGossipValue {
         return isWhole ? .value(Bytes(bytes)) : .incomplete
     }
 
+    /// Whether an entry is a chunk of a value that another has replaced.
+    package static func isReplaced(_ entry: Gossip.Entry, _ gossip: borrowing Gossip.Node) -> Bool {
+        guard isChunkKey(entry.key), entry.value != nil, let key = affectedKey(of: entry) else { return false }
+        return gossip.value(of: key).flatMap { ChunkedGossipValue($0) }?.slot != entry.key[reservedPrefix.count]
+    }
+
     /// Whether a key has a manifest of which chunks are missing; it copies none.
     package static func isIncomplete(_ key: Bytes, _ gossip: borrowing Gossip.Node) -> Bool {
         guard let chunked = gossip.value(of: key).flatMap({ ChunkedGossipValue($0) }) else { return false }

@@ -34,6 +34,8 @@ extension LinkFrame {
         var certificate: TrustCertificate?
         /// The node's ``Trust/lineage``, followed by the receiver's admission if that has just joined through it.
         package var lineage: [TrustCertificate] = []
+        /// The node's wall clock, which the body of each pong has too; `nil` from a build that compares no clocks.
+        package var time: Instant?
 
         package init(instance: UInt64) { self.instance = instance }
 
@@ -61,6 +63,8 @@ extension LinkFrame.Hello {
         package static var runsOverlay: Flags { Flags(rawValue: 16) }
         /// The node answers every ``PeerQuery``; always set, because 7099032f checks it.
         static var answersQueries: Flags { Flags(rawValue: 32) }
+        /// The node keeps the tokens that its peers have accepted, and returns them after a rollback.
+        static var keepsUsedTokens: Flags { Flags(rawValue: 64) }
     }
 }
 
@@ -85,10 +89,12 @@ extension LinkFrame.Hello: WireCodable {
         record?.encode(into: &writer)
         writer.flag(summary != nil)
         summary?.encode(into: &writer)
-        if certificate != nil || !lineage.isEmpty { writer.bytes(Bytes(certificate?.bytes ?? [])) }
-        guard !lineage.isEmpty else { return }
+        guard certificate != nil || !lineage.isEmpty || time != nil else { return }
+        writer.bytes(Bytes(certificate?.bytes ?? []))
+        guard !lineage.isEmpty || time != nil else { return }
         writer.number(lineage.count)
         for admission in lineage { writer.bytes(Bytes(admission.bytes)) }
+        if let time { writer.signed(time.nanoseconds) }
     }
 
     /// Reads the fields of this version, and ignores additional ones of later versions.
@@ -123,9 +129,13 @@ extension LinkFrame.Hello: WireCodable {
         for _ in 0..<((try? reader.count(each: 1, limit: Trust.lineageLimit)) ?? 0) {
             guard let bytes = try? reader.bytes(limit: TrustCertificate.byteLimit),
                 let admission = TrustCertificate(bytes: bytes.storage)
-            else { break }
+            else {
+                _ = reader.rest()
+                return
+            }
             lineage.append(admission)
         }
+        time = (try? reader.signed()).map { Instant(nanoseconds: $0) }
         _ = reader.rest()
     }
 }

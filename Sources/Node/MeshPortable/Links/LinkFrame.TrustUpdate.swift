@@ -6,6 +6,15 @@ extension LinkFrame {
         /// The node is trusted, and may be found at this address.
         case trusted(Contact)
         case revoked(PublicKey)
+        /// The node has joined with a token for one use; sent only to peers that keep those.
+        case usedToken(PublicKey, serial: UInt64, expiry: UInt64)
+
+        var key: PublicKey {
+            switch self {
+            case .trusted(let contact): contact.key
+            case .revoked(let key), .usedToken(let key, _, _): key
+            }
+        }
 
         /// The maximum number of updates in one frame.
         package static let countLimit = 64
@@ -25,6 +34,11 @@ extension LinkFrame.TrustUpdate: WireCodable {
         case .revoked(let key):
             writer.byte(1)
             writer.bytes(Bytes(key.bytes))
+        case .usedToken(let key, let serial, let expiry):
+            writer.byte(2)
+            writer.bytes(Bytes(key.bytes))
+            writer.number(serial)
+            writer.number(expiry)
         }
     }
 
@@ -38,6 +52,7 @@ extension LinkFrame.TrustUpdate: WireCodable {
             let address = host.isEmpty ? nil : port.map { Address(host: host, port: $0) }
             self = .trusted(Contact(key: key, address: address))
         case 1: self = .revoked(key)
+        case 2: self = .usedToken(key, serial: try reader.number(), expiry: try reader.number())
         default: throw .unknownTag(UInt64(tag))
         }
     }

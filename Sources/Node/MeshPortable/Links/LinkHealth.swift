@@ -29,10 +29,13 @@ package struct LinkHealth: Sendable {
 
     package mutating func notePing() { pingCount += 1 }
 
-    package mutating func notePong(at now: Instant) {
+    /// Returns when the ping was sent, if that measures the round-trip time.
+    @discardableResult
+    package mutating func notePong(at now: Instant) -> Instant? {
         pongCount += 1
-        guard let measurement, pongCount >= measurement.ping else { return }
+        guard let measurement, pongCount >= measurement.ping else { return nil }
         (latency, self.measurement) = (now - measurement.time, nil)
+        return measurement.time
     }
 
     /// Judges an open link; the caller reports a ping with ``notePing()``.

@@ -30,6 +30,8 @@ package struct RequestTracker: Sendable {
     package var effects: RequestEffects = RequestEffects()
     /// Why the node accepts no writes; `nil` if it does.
     package var writeRefusal: String?
+    /// Why the node accepts no write that its clock would date.
+    package var datedWriteRefusal: String?
     package var members: MembershipChanges
     private let configuration: MeshNode.Configuration
     private let timeout: Interval
@@ -75,7 +77,7 @@ package struct RequestTracker: Sendable {
         case .propose, .proposeCommand, .chooseVoterCount:
             pausedAt != nil ? .paused : writeRefusal.map { .refused($0) }
         case .read, .send, .syncGossip, .remove, .promote, .leave: pausedAt != nil ? .paused : nil
-        case .set: writeRefusal.map { .refused($0) }
+        case .set: (writeRefusal ?? datedWriteRefusal).map { .refused($0) }
         case .get, .pause, .revoke: nil
         }
     }

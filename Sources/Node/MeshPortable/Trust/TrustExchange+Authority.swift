@@ -25,7 +25,7 @@ extension TrustExchange {
 
     /// What this node's hello tells a peer about the exchange, and about the roles that the node enforces.
     func flags(for peer: PublicKey) -> LinkFrame.Hello.Flags {
-        var flags: LinkFrame.Hello.Flags = [.supportsClosedChannels, .answersQueries]
+        var flags: LinkFrame.Hello.Flags = [.supportsClosedChannels, .answersQueries, .keepsUsedTokens]
         if !trust.admins.isEmpty { flags.insert(.readsCertificates) }
         if settings.runsOverlay { flags.insert(.runsOverlay) }
         if !mayAdmit(peer) { flags.insert(.ignoresAdmissions) }
@@ -75,11 +75,8 @@ extension TrustExchange {
 
     /// The proof of an update; an admin signs whatever lacks a valid one, such as a key from before there were admins.
     private mutating func certificate(for update: LinkFrame.TrustUpdate) -> TrustCertificate? {
-        let (key, isRevocation) =
-            switch update {
-            case .trusted(let contact): (contact.key, false)
-            case .revoked(let key): (key, true)
-            }
+        if case .usedToken = update { return nil }
+        let (key, isRevocation): (PublicKey, Bool) = (update.key, update == .revoked(update.key))
         let stored = trust.certificate(of: key)
         if let stored, trust.isAdmin(stored.issuer) { return stored }
         guard trust.isAdmin(trust.own) || key == trust.own else { return stored }

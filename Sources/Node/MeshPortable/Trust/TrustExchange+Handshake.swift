@@ -52,7 +52,7 @@ extension TrustExchange {
         }
         if let refusal = trust.verify(key, token: token, at: now) { return refusal }
         store(contact)
-        propagate([.trusted(contact)], from: nil)
+        propagate([.trusted(contact)] + trust.tokenUpdates.filter { $0.key == key }, from: nil)
         return nil
     }
 }

@@ -143,7 +143,7 @@ package struct TrustExchange: Sendable {
             trust.certificate(of: key)?.issuer == key ? 2 : (trust.admins.contains(key) ? 1 : 0)
         }
         let revocations = trust.revoked.sorted { rank($0) < rank($1) }.map { LinkFrame.TrustUpdate.revoked($0) }
-        send(trust.contacts.map { .trusted($0) } + revocations, to: key.id)
+        send(trust.contacts.map { .trusted($0) } + revocations + trust.tokenUpdates, to: key.id)
     }
 
     package mutating func closeLink(with peer: NodeID) { links[peer] = nil }
@@ -155,7 +155,13 @@ package struct TrustExchange: Sendable {
 
     mutating func send(_ updates: [LinkFrame.TrustUpdate], to peer: NodeID) {
         guard let link = links[peer] else { return }
-        let updates = updates.filter { if case .trusted = $0 { settings.isOpen } else { true } }
+        let updates = updates.filter { update in
+            switch update {
+            case .trusted: settings.isOpen
+            case .revoked: true
+            case .usedToken: link.flags.contains(.keepsUsedTokens)
+            }
+        }
         var frames: [UInt8] = []
         for start in stride(from: 0, to: updates.count, by: LinkFrame.TrustUpdate.countLimit) {
             let part = updates[start..<min(start + LinkFrame.TrustUpdate.countLimit, updates.count)]
@@ -182,6 +188,8 @@ package struct TrustExchange: Sendable {
         for update in updates.map({ sanitized($0, for: link) }) {
             switch update {
             case .revoked(let key) where isUnrestricted || isExchanging && key == link.key: revoke(key, from: sender)
+            case .usedToken(let key, let serial, let expiry):
+                if trust.adoptUsedToken(serial, by: key, expiry: expiry) { needsSave = true }
             case .revoked(let key): if trust[key.id] != nil { effects.append(.ignored(update, from: sender)) }
             case .trusted(let contact) where contact.key == trust.own: break
             case .trusted(let contact) where trust.isRevoked(contact.key):

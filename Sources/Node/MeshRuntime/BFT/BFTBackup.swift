@@ -39,7 +39,7 @@ struct BFTBackup: Sendable {
         var node = BFT.Node(KeyedNode(own), genesis: genesis, settings: settings.machineSettings, nonce: 0)
         let path = "\(folder)/\(BFTFolder.name)"
         do {
-            node.restore(try OfflineBackup.recover(path, ServiceLoop.logSettings(configuration.storage)))
+            node.restore(try OfflineBackup.recover(path, ServiceThread.logSettings(configuration.storage)))
         } catch let error as FileError {
             throw BFTFolder.explaining(error)
         }

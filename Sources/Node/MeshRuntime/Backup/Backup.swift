@@ -51,9 +51,7 @@ public struct Backup: Hashable, Sendable {
     var vaultAccess: [PeerKey: VaultKey] = [:]
 
     /// Whether the backup certainly contains every write that was acknowledged before it began.
-    ///
-    /// This does not cover the closed channels of ``withholdingNodes``, or the ``omissions``; ``mayLackData`` does.
-    public var isComplete: Bool { gaps.isEmpty }
+    public var isComplete: Bool { !mayLackData }
 
     /// Whether there are any ``gaps``, ``withholdingNodes`` or ``omissions``, which a scheduled backup should report.
     public var mayLackData: Bool { !gaps.isEmpty || !allOmissions.isEmpty }

@@ -46,8 +46,8 @@ package struct BackupContents {
         case .channelRecord(let record): channelRecords.append(record)
         case .channelEnd: channels[channelName] = channelRecords
         case .dhtRecord(let saved):
-            guard let record = DHT.Record.latest(of: [saved], at: SystemClock.now.wall) else { break }
-            dht.append(.hold(record.key.location, record))
+            // The restored nodes let it expire, once they agree on the date.
+            dht.append(.hold(saved.key.location, saved))
         case .vaultObject(let object): vault += object.changesToRestore
         case .origin, .gap, .end, .withheld, .omission, .lastBlock: break
         }

@@ -39,7 +39,7 @@ package final class BackupFile {
     /// - Returns: The summary with the path that was used.
     package func commit(_ summary: Backup, uptime: Interval? = nil) throws -> Backup {
         var summary = summary
-        summary.path = try Self.holdsBackup(path) && !summary.isComplete ? path + ".unconfirmed" : path
+        summary.path = try Self.holdsBackup(path) && !summary.gaps.isEmpty ? path + ".unconfirmed" : path
         if try Self.holdsBackup(summary.path) { try keepPreviousIfNeeded(&summary, uptime) }
         guard fsync(descriptor) == 0, unsafe rename(temporaryPath, summary.path) == 0 else {
             throw Self.failure(FileError(errno, at: summary.path), summary.path)

@@ -69,18 +69,6 @@ extension BackupItem {
         return (try? KeyValueStore.Request(from: &reader)) != nil && reader.remaining == 0
     }
 
-    /// The keys of large gossip values of which some chunks are missing.
-    static func incompleteKeys(in gossip: Gossip.Node) -> [Bytes] {
-        var keys: [Bytes] = []
-        gossip.forEachEntry { entry in
-            guard let value = entry.value, ChunkedGossipValue(value) != nil, !ChunkedGossipValue.isChunkKey(entry.key),
-                ChunkedGossipValue.isIncomplete(entry.key, gossip)
-            else { return }
-            keys.append(entry.key)
-        }
-        return keys
-    }
-
     /// The gap for a large gossip value of which some chunks are missing.
     static func gap(incomplete key: Bytes) -> BackupItem {
         .gap("the large gossip value \(key) has arrived only in part, and cannot be read after a restore")

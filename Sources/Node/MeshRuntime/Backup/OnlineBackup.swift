@@ -5,7 +5,7 @@ import MeshCore
 /// A linearizable read proves that for the replicated log. Gossip writes and channel edits are acknowledged by a single
 /// node, so every member is asked what it has. The backup waits until this node has those gossip writes, and then has
 /// each kind of data save itself. Later writes never prolong the wait, so it ends under load.
-struct OnlineBackup: Sendable {
+package struct OnlineBackup: Sendable {
     /// What the kinds of data share while they are saved.
     struct Progress {
         let timeout: Interval
@@ -22,17 +22,17 @@ struct OnlineBackup: Sendable {
     private let mesh: Mesh
     private let timeout: Interval
 
-    init(_ mesh: Mesh, timeout: Interval) { (self.mesh, self.timeout) = (mesh, timeout) }
+    package init(_ mesh: Mesh, timeout: Interval) { (self.mesh, self.timeout) = (mesh, timeout) }
 
     /// Passes on the bytes of the backup file.
-    func write(to output: BackupWriter.Output) async throws -> Backup {
+    package func write(to output: ([UInt8]) async throws -> Void) async throws -> Backup {
         var writer = BackupWriter()
         try await emit { try await writer.add($0, to: output) }
         return writer.summary
     }
 
     private func emit(to sink: BackupItem.Sink) async throws {
-        let time = SystemClock.now.wall
+        let time = mesh.configuration.standing.now.wall
         try BackupItem.checkIsNoWitness(try await mesh.inspect { $0.node })
         // The log comes first, because it lists the members.
         let logGaps: [String] = await confirmLog()

@@ -99,7 +99,7 @@ extension SavedRecord {
             asker == mesh.id || running.members.contains(where: { $0.node == asker })
         else { return }
         try await emit(Bytes())
-        let now = SystemClock.now.wall
+        let now = mesh.configuration.standing.cautiousNow.wall
         for copy in held {
             var writer = WireWriter()
             if ids == nil { copy.listed(at: now).encode(into: &writer) } else { copy.encode(into: &writer) }
@@ -125,7 +125,7 @@ extension SavedRecord {
         let (provider, unlisted) = (OpenSSLCryptography(identity), listings.silent)
         while let step = collector.next() {
             try Task.checkCancellation()
-            let now = SystemClock.now.wall
+            let now = mesh.configuration.standing.cautiousNow.wall
             switch step {
             case .fetch(let ids, let node):
                 let copies: [Self]? = decode(
@@ -168,7 +168,8 @@ extension SavedRecord {
             let text: String = "each of \(source.memberCount) nodes stores only a part of \(log.title)"
             try await sink(.gap("\(text): the rest is missing"))
         }
-        let now = SystemClock.now.wall
+        // No other clock can confirm that a value has expired.
+        let now = Instant.zero
         var missing = DHT.MissingValues()
         for copy in copies(in: stable) {
             if let item = latest(of: [copy], at: now)?.item(at: now, &missing) { try await sink(item) }

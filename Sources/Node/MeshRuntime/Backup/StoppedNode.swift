@@ -39,7 +39,7 @@ package struct StoppedNode {
     /// Reads the log of a service, which is empty if the node has never used it.
     func stable<Stable: StableState>(of log: ServiceLog) throws -> Stable {
         guard ServiceLog.all(in: folder).contains(log) else { return Stable() }
-        return try OfflineBackup.recover("\(folder)/\(log.rawValue)", ServiceLoop.logSettings(storage))
+        return try OfflineBackup.recover("\(folder)/\(log.rawValue)", ServiceThread.logSettings(storage))
     }
 
     /// The clause for some items that this node has and another lacks, unless there are none.

@@ -9,9 +9,10 @@ extension ChannelHost.Request {
     static func syncAll(with peer: NodeID?, _ reply: @escaping Reply<Mesh.ChannelSyncReport>) -> Self {
         Self(.syncAll(with: peer), reply) { answer in
             guard case .summary(let summary) = answer else { return nil }
-            return Mesh.ChannelSyncReport(
-                channelCount: summary.channelCount, matchedCount: summary.matchedCount, peers: Array(summary.peers),
-                problems: summary.problems.sorted())
+            var report: Mesh.ChannelSyncReport = Mesh.ChannelSyncReport()
+            (report.channelCount, report.matchedCount) = (summary.channelCount, summary.matchedCount)
+            (report.peers, report.problems) = (Array(summary.peers), summary.problems.sorted())
+            return report
         }
     }
 

@@ -87,8 +87,10 @@ extension SharedChannel {
     /// Gives a node a role in a closed channel that this node has created, or changes its role.
     ///
     /// The call returns when the change is durable on this node; ``sync(with:)`` waits for the connected members. A
-    /// writer that becomes a reader loses the edits that neither this node nor a remaining writer had built on,
-    /// until it is a writer again; the members that had them report that in ``Health/warnings``.
+    /// writer that becomes a reader loses the edits that this node cannot fetch first and that no remaining writer had
+    /// built on, until it is a writer again; the members that had them report that in ``Health/warnings``.
+    ///
+    /// If the channel is a ``VaultDocument``, its keys follow the change.
     ///
     /// - Returns: Whether the role has changed.
     /// - Throws: ``MeshError/configuration(_:)`` unless this node is the creator, or if the key is the creator's.
@@ -96,11 +98,24 @@ extension SharedChannel {
     public func add(_ member: PublicKey, as role: Channel.Role) async throws(MeshError) -> Bool {
         let closed = try closedName()
         guard closed.creator == host.identity?.publicKey else { throw .notCreator(of: closed) }
-        return try await submit(.assignment(role, to: Channel.Identity(member)), until: .here).count > 0
+        guard let document = host.backups.node?.vault.document(closed.shortName, owner: closed.creator),
+            try await document.isKnownToOwner
+        else { return try await changeRoster(role, of: member) }
+        do { return try await document.assign(role, to: member) } catch { throw .configuration(error.description) }
+    }
+
+    func changeRoster(_ role: Channel.Role, of member: PublicKey) async throws(MeshError) -> Bool {
+        let identity: Channel.Identity = Channel.Identity(member)
+        if role != .writer, (try? await inspect { $0.roster?.role(of: identity) }) == .writer {
+            // The writer keeps the edits that have reached this node. One that is down must remain removable.
+            _ = try? await sync()
+        }
+        return try await submit(.assignment(role, to: identity), until: .here).count > 0
     }
 
     /// Adds a member on behalf of the creator, whose key has signed that elsewhere.
-    func add(_ member: PublicKey, as role: Channel.Role, number: UInt64, signature: Bytes) async throws(MeshError)
+    package func add(_ member: PublicKey, as role: Channel.Role, number: UInt64, signature: Bytes)
+        async throws(MeshError)
         -> Bool
     {
         var change = Channel.MembershipChange(Channel.Identity(member), role, number: number)
@@ -118,7 +133,7 @@ extension SharedChannel {
 
     /// Creates a closed channel unless this node has it, and returns whether it is new.
     @discardableResult
-    func create() async throws(MeshError) -> Bool {
+    package func create() async throws(MeshError) -> Bool {
         let closed = try closedName()
         guard closed.creator == host.identity?.publicKey else { throw .notCreator(of: closed) }
         return try await !perform(.create)

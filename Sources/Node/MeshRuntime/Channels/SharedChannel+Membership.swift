@@ -1,4 +1,4 @@
-import MeshCore
+public import MeshCore
 
 extension SharedChannel {
     /// Makes this node a member, even if the channel is empty or the node has left it.
@@ -26,6 +26,41 @@ extension SharedChannel {
     /// - Returns: Whether the node was a member.
     @discardableResult
     public func delete() async throws(MeshError) -> Bool { try await removeCopy(by: .delete) }
+
+    /// Deletes the channel on all nodes of the cluster; for a closed one, only its creator can.
+    ///
+    /// A member that is not connected discards its copy and its offline edits when it returns, and passes nothing on
+    /// to a later channel of that name.
+    ///
+    /// - Returns: The members that have not confirmed the deletion yet.
+    /// - Throws: ``MeshError/channelLeft(_:)`` if no node is known to have the channel.
+    @discardableResult
+    public func deleteEverywhere() async throws(MeshError) -> [NodeID] {
+        let remaining: [NodeID] = try await Mesh.awaitReply { [name, host] reply in
+            host.post(
+                ChannelHost.Request(.deleteEverywhere(name), reply) {
+                    if case .peers(let all) = $0 { all } else { nil }
+                })
+        }
+        host.configuration.restoredChannels?.remove(name)
+        return remaining
+    }
+
+    /// The other nodes that have reported data in the channel.
+    package var otherHolders: [NodeID] {
+        host.memberships.marks(in: name).keys.sorted().filter { $0 != host.configuration.node.id }
+    }
+
+    /// Whether no other node is known to have the channel, or some of this node's edits.
+    package var hasOnlyCopy: Bool {
+        get async {
+            guard host.memberships.marks(in: name)[host.configuration.node.id] != nil else { return false }
+            _ = try? await sync()
+            guard !otherHolders.isEmpty else { return true }
+            try? await poll()
+            return (try? await syncState.pendingCount) ?? 0 > 0
+        }
+    }
 
     private func removeCopy(by action: ChannelHost.Action) async throws(MeshError) -> Bool {
         let wasMember: Bool = try await perform(action)

@@ -18,15 +18,17 @@ extension Mesh {
     /// The result of ``Mesh/syncChannels(with:)``.
     public struct ChannelSyncReport: Hashable, Sendable {
         /// The number of channels that this node has joined.
-        public internal(set) var channelCount: Int = 0
+        public package(set) var channelCount: Int = 0
         /// The number of those that another member has confirmed to match.
-        public internal(set) var matchedCount: Int = 0
+        public package(set) var matchedCount: Int = 0
         /// The peers with which at least one channel matches, in ascending order.
-        public internal(set) var peers: [NodeID] = []
+        public package(set) var peers: [NodeID] = []
         /// A sentence for each channel that is not healthy or did not match in time; empty on success.
         ///
         /// Damage that the node has repaired is listed once, by the next call.
-        public internal(set) var problems: [String] = []
+        public package(set) var problems: [String] = []
+
+        package init() {}
     }
 
     /// Checks the files of all channels, and syncs those that are not paused; see ``SharedChannel/sync(with:)``.

@@ -25,7 +25,7 @@ struct DHTData: ReplicatedData {
         if RuntimeMutant.dhtCopiesUncounted.isEnabled { return [] }
         #endif
         guard let inventory = try await service?.inspect({ $0.inventory }) else { return [] }
-        return inventory.items(at: SystemClock.now.wall).compactMap { item in
+        return inventory.items(at: host.configuration.standing.cautiousNow.wall).compactMap { item in
             #if MUTANTS
             if Mutant.dhtHeadersNotHandedOver.isEnabled, item.record.value == nil { return nil }
             #endif
@@ -38,7 +38,7 @@ struct DHTData: ReplicatedData {
 
     func confirm(_ holdings: [Holding], of asker: NodeID) async throws(MeshError) -> [Bool] {
         let store = try await service?.inspectDurably { $0.store } ?? DHT.Store()
-        let now = SystemClock.now.wall
+        let now = host.configuration.standing.cautiousNow.wall
         return holdings.map { store.covers($0.id, version: $0.version, at: now) }
     }
 

@@ -1,6 +1,6 @@
 public import MeshCore
 import MeshCryptography
-import MeshDHT
+package import MeshDHT
 
 extension DistributedHashTable {
     /// The address of a value, which also determines who may write it.
@@ -19,7 +19,7 @@ extension DistributedHashTable {
         /// Returns the immutable key under which a value can be stored.
         public static func hash(of value: Bytes) -> Key { .immutable(Hash256(hashing: value.storage).hexadecimalText) }
 
-        var address: DHT.Key {
+        package var address: DHT.Key {
             get throws(Failure) {
                 switch self {
                 case .named(let name): return .named(name)
@@ -44,7 +44,7 @@ extension DistributedHashTable {
         /// When the value expires, since 1970; `nil` if it does not.
         public let expires: Instant?
 
-        init?(_ record: DHT.Record) {
+        package init?(_ record: DHT.Record) {
             guard let value = record.value else { return nil }
             self.value = value
             sequence = record.sequence

@@ -46,7 +46,7 @@ extension DistributedHashTable {
         }
 
         /// The nodes that did not answer.
-        var silentNodes: [NodeID] {
+        package var silentNodes: [NodeID] {
             switch self {
             case .timedOut(let silent), .unconfirmed(let silent), .unavailable(let silent): silent
             default: []

@@ -1,6 +1,6 @@
 public import MeshCore
 import MeshCryptography
-import MeshDHT
+package import MeshDHT
 
 extension Mesh {
     /// The distributed hash table of this node's cluster.
@@ -153,7 +153,7 @@ public struct DistributedHashTable: Sendable {
     }
 
     /// Gives the machine a command; `reply` is called once, and must not block.
-    func request(
+    package func request(
         _ timeout: Interval, _ command: (UInt64) -> DHT.Command,
         reply: @escaping @Sendable (Result<DHT.Outcome, Failure>) -> Void
     ) {

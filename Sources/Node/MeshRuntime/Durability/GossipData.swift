@@ -100,16 +100,14 @@ struct GossipData: ReplicatedData {
 
     /// Emits the entries, including deletions.
     private static func save(_ gossip: Gossip.Node?, _ survey: BackupSurvey, to sink: BackupItem.Sink) async throws {
-        var entries: [Gossip.Entry] = []
-        gossip?.forEachEntry { entries.append($0.unsigned) }
         for gap in gaps(in: gossip, survey) { try await sink(gap) }
-        for entry in entries { try await sink(.gossip(entry)) }
+        for entry in gossip.map(BackupGossip.entries) ?? [] { try await sink(.gossip(entry)) }
     }
 
     /// Returns the gaps for large values that lack chunks, and for the writes of a survey that have not arrived.
     static func gaps(in gossip: Gossip.Node?, _ survey: BackupSurvey) -> [BackupItem] {
         guard let gossip else { return [] }
-        return BackupItem.incompleteKeys(in: gossip).map { .gap(incomplete: $0) }
+        return gossip.incompleteKeys.map { .gap(incomplete: $0) }
             + survey.gaps(in: gossip).map { .gap($0) }
     }
 

@@ -12,7 +12,7 @@ extension Mesh {
     /// Inspects the node.
     ///
     /// If it has only just joined its cluster or been frozen, it first gets a moment to find that it lacks nothing.
-    func inspectWhenRefilled<Value: Sendable>(
+    package func inspectWhenRefilled<Value: Sendable>(
         _ body: @escaping @Sendable (NodeInspection) -> Value
     ) async throws(MeshError) -> Value {
         let value: Value? = try await inspect { inspection in
@@ -41,9 +41,11 @@ extension Mesh {
     /// Waits until the node has what its peers hold for it now, and has counted and begun to repair its own copies.
     ///
     /// - Returns: Why it may lack something, and the members that it has done without.
-    func syncCopies(with peer: NodeID?, without excused: [NodeID], fetchesChannels: Bool) async throws(MeshError) -> (
-        problems: [String], unheard: [NodeID]
-    ) {
+    package func syncCopies(with peer: NodeID?, without excused: [NodeID], fetchesChannels: Bool)
+        async throws(MeshError) -> (
+            problems: [String], unheard: [NodeID]
+        )
+    {
         // A peer that has just gone down costs the timeout of one question.
         let timeout: Interval = max(configuration.operationTimeout, PeerQuery.offers.timeout * 2)
         try await copies.wait(atMost: timeout) { $0.refilling == nil }
@@ -91,7 +93,7 @@ extension Mesh {
     /// Whether the node can be taken out without a loss, as `GET /status` reports it.
     ///
     /// - Parameter recounts: Whether to wait for an audit that covers the latest writes.
-    func copiesJSON(recounts: Bool) async throws(MeshError) -> JSON {
+    package func copiesJSON(recounts: Bool) async throws(MeshError) -> JSON {
         let refilling: [DataKind]? = copies.refilling
         let timeout: Interval = recounts ? configuration.operationTimeout : Self.reportTimeout
         let audit: Audit.Result? = try await copies.audit(isThorough: recounts, timeout: timeout)
@@ -107,7 +109,7 @@ extension Mesh {
     }
 
     /// Finds out what would be lost if a node were removed now.
-    func losses(without node: NodeID) async throws(MeshError) -> Losses {
+    package func losses(without node: NodeID) async throws(MeshError) -> Losses {
         let summary: Audit.Summary = try await lastAudit(of: node) ?? Audit.Summary()
         return try await run(Losses(without: node, in: try await view, summary: summary, at: SystemClock.now.elapsed))
     }
@@ -115,7 +117,7 @@ extension Mesh {
 
 extension Losses {
     /// Each loss as a sentence; empty if none is known.
-    var warnings: [String] {
+    package var warnings: [String] {
         var all: [String] = texts.map { "\(node): \($0)" }
         all += (lost + incomplete).map { "only \(node) is known to have all of \(ChannelData.label(of: $0))" }
         if unknownCount > 0, reported == nil {

@@ -39,8 +39,7 @@ extension Mesh {
             }
             return try makeTransport()
         }
-        channels.sign(as: identity)
-        services.sign(as: identity)
+        self.configuration.standing.sign(as: identity)
     }
 }
 

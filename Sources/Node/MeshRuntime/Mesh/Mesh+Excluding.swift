@@ -2,7 +2,7 @@ import MeshCore
 
 extension Mesh {
     /// Removes or revokes a node, and warns of what only that node may have had.
-    func exclude(
+    package func exclude(
         _ node: NodeID, _ request: @escaping @Sendable (@escaping Reply<Bool>) -> Request
     ) async throws(MeshError) -> (isChanged: Bool, losses: Losses) {
         guard configuration.bft == nil else { throw .needsApproval }
@@ -36,7 +36,7 @@ extension Mesh {
     }
 
     /// Returns once the gossip state reflects the warnings that were raised or acknowledged; see ``SharedWarnings``.
-    func shareWarnings() async {
+    package func shareWarnings() async {
         // An inspection precedes the writes of its iteration.
         for _ in 0..<2 { try? await inspect { _ in } }
     }

@@ -31,7 +31,7 @@ extension Mesh {
     /// Returns once the node has left the group, and is about to stop.
     ///
     /// - Returns: What a forced departure has overridden, or what else the operator should know.
-    func beginLeaving(force: Bool) async throws(MeshError) -> [String] {
+    package func beginLeaving(force: Bool) async throws(MeshError) -> [String] {
         let losses = try await depart(force: force)
         var isPosted = false
         defer { if !isPosted { cancelDeparture() } }

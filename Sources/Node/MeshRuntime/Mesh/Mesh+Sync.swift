@@ -18,7 +18,7 @@ extension Mesh {
     }
 
     /// The part of ``sync(with:)`` that concerns the gossip state.
-    func syncGossip(with peer: NodeID?) async throws(MeshError) -> [NodeID] {
+    package func syncGossip(with peer: NodeID?) async throws(MeshError) -> [NodeID] {
         try await submit { .syncGossip(peer, $0) }
     }
 }

@@ -89,7 +89,7 @@ extension Mesh {
 }
 
 extension Mesh.Status {
-    init(_ inspection: NodeInspection) {
+    package init(_ inspection: NodeInspection) {
         let (node, members, readings) = (inspection.node, inspection.members, inspection.metrics.readings)
         let done = readings.operations.flatMap(\.counts).reduce(0, +)
         let failed = readings.failures.values.reduce(0, +)

@@ -3,12 +3,12 @@ import MeshCore
 /// A node's metrics in the Prometheus text format.
 ///
 /// Source: Prometheus, exposition format 0.0.4.
-struct PrometheusText {
-    static let contentType = "text/plain; version=0.0.4"
+package struct PrometheusText {
+    package static let contentType = "text/plain; version=0.0.4"
 
-    private(set) var text = ""
+    package private(set) var text = ""
 
-    init(
+    package init(
         _ inspection: NodeInspection, lostEvents: UInt64, channels: ChannelHost.Usage,
         messages: SecureMessageCounts, build: String, diskBytes: Int? = nil, disk: DiskSpace? = nil
     ) {

@@ -47,7 +47,7 @@ extension Mesh {
     }
 
     /// Returns those of some peers whose answers to a part of a survey have an item, or only the first one.
-    func peers(
+    package func peers(
         among peers: [NodeID], answering query: PeerQuery, with item: SurveyItem, wantsAll: Bool
     ) async -> [NodeID] {
         await queries.answers(of: peers, query) { !wantsAll && $0.contains(item.bytes) }

@@ -1,10 +1,10 @@
 import Glibc
 import MeshCore
-import MeshWebRTC
+package import MeshWebRTC
 import Synchronization
 
 /// The result of asking one STUN or TURN server for an address.
-struct ServerCheck: Sendable {
+package struct ServerCheck: Sendable {
     private static let timeout: Interval = .seconds(3)
     /// The type and the length of a binding request, and the magic cookie; see RFC 8489, section 5.
     private static let requestHead: [UInt8] = [0, 1, 0, 0, 0x21, 0x12, 0xa4, 0x42]
@@ -18,7 +18,7 @@ struct ServerCheck: Sendable {
     /// Asks all servers, and blocks for a few seconds at most.
     ///
     /// All binding requests leave from one port, so different mapped addresses reveal a symmetric NAT.
-    static func run(_ settings: PeerConnection.Settings) -> [ServerCheck] {
+    package static func run(_ settings: PeerConnection.Settings) -> [ServerCheck] {
         var checks = settings.servers.map { ServerCheck(server: $0) }
         let allocations = checks.map { $0.server.kind == .stun ? nil : Allocation($0.server, settings) }
         bind(&checks, from: settings.addresses.first ?? "::")
@@ -35,7 +35,7 @@ struct ServerCheck: Sendable {
             : "does not answer; check its name and its port, and whether a firewall blocks UDP"
     }
 
-    var json: JSON {
+    package var json: JSON {
         func text(_ value: (some CustomStringConvertible)?) -> JSON { value.map { .text("\($0)") } ?? .null }
         return ["server": text(server), "mapped": text(mapped), "relayed": text(relayed), "failure": text(failure)]
     }
@@ -108,7 +108,7 @@ struct ServerCheck: Sendable {
             connection?.offer()
         }
 
-        func wait() -> Address? {
+        package func wait() -> Address? {
             while true {
                 let progress = state.withLock { $0.progress }
                 if let found = progress.localCandidates.first(where: { $0.kind == .relayed }) {

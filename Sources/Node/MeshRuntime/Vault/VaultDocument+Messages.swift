@@ -11,7 +11,7 @@ extension VaultDocument {
     @discardableResult
     public func send(_ payload: Bytes) async throws(VaultError) -> Broadcast.MessageID {
         let sender: PeerKey = PeerKey(try vault.identity.publicKey)
-        let keys: Vault.DocumentKeys = try await readKeys(isConfirmed: true, toSend: true).keys
+        let keys: Vault.DocumentKeys = try await keysOfMembersOnly()
         let (label, operation) = keys.encryption(of: payload, from: sender)
         let message: Vault.GroupMessage = Vault.GroupMessage(
             owner: PeerKey(owner), document: name, ciphertext: Bytes(label.storage + (try perform(operation)).storage))
@@ -24,6 +24,25 @@ extension VaultDocument {
         }
     }
 
+    /// Returns keys that no removed node has; on the owner, it completes a removal that was cut off.
+    private func keysOfMembersOnly() async throws(VaultError) -> Vault.DocumentKeys {
+        for isLastAttempt in [false, true] {
+            let (keys, record) = try await readKeys(isConfirmed: true, toSend: true)
+            let roster: Channel.Roster? = try? await channel.inspect { $0.roster }
+            let removed: [PublicKey] = (roster?.entries ?? []).filter { $0.role == .outsider }
+                .compactMap { PublicKey($0.member.key.storage) }
+            guard
+                let holder = removed.first(where: { key in record?.grants.contains { $0.key == PeerKey(key) } == true })
+            else { return keys }
+            guard !isLastAttempt else { break }
+            // Elsewhere, the node may have been added again.
+            if try vault.identity.publicKey == owner { try await remove(holder) } else { _ = try? await channel.sync() }
+        }
+        throw VaultError(
+            .unavailable,
+            "nothing was sent, because a removed member still has the key; the owner must repeat its removal")
+    }
+
     /// Returns the messages of other members that arrive after this call, until the node stops.
     ///
     /// Each is opened with keys that were read after its arrival, so it waits while the vault is unavailable. The
@@ -34,7 +53,7 @@ extension VaultDocument {
         return stream
     }
 
-    func subscribe() -> AsyncThrowingStream<Mesh.Message, any Error> {
+    package func subscribe() -> AsyncThrowingStream<Mesh.Message, any Error> {
         let inbox: Inbox = Inbox(of: self)
         return AsyncThrowingStream { try await inbox.next() }
     }

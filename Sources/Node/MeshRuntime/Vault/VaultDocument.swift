@@ -1,6 +1,6 @@
 public import MeshCore
 import MeshCryptography
-import MeshVault
+package import MeshVault
 import Synchronization
 
 extension VaultStore {
@@ -97,14 +97,7 @@ public struct VaultDocument: Sendable {
 
     /// Adds a member or changes its role; only the owner can.
     public func add(_ member: PublicKey, as role: VaultStore.Role) async throws(VaultError) {
-        try await changeMembers { () throws(VaultError) in
-            _ = try await keys(isConfirmed: false)
-            _ = try await vault.change(.grant, keysName, Vault.Grant(key: PeerKey(member), role: .reader), false)
-            do throws(MeshError) { try await channel.add(member, as: role == .reader ? .reader : .writer) } catch {
-                throw VaultError(
-                    .unavailable, "\(error); the member has the keys, so repeat the call", isDefinite: false)
-            }
-        }
+        try await assign(role == .reader ? .reader : .writer, to: member)
     }
 
     /// Removes a member and starts an epoch with a new key; only the owner can.
@@ -114,27 +107,58 @@ public struct VaultDocument: Sendable {
     /// - Returns: Whether the key was a member.
     @discardableResult
     public func remove(_ member: PublicKey) async throws(VaultError) -> Bool {
-        var wasMember = false
-        try await changeMembers { () throws(VaultError) in
-            let keys = try await keys(isConfirmed: true).adding(perform(Vault.DocumentKeys.generation))
-            wasMember = try await vault.change(
-                .revoke, keysName, Vault.Grant(key: PeerKey(member), role: .reader), false
-            ).hadGrant
-            do {
-                var request = Vault.Request(.put, keysName)
-                request.value = keys
-                _ = try await vault.perform(request)
-                if try await channel.remove(member) { wasMember = true }
-            } catch {
-                throw VaultError(.unavailable, "\(error); the removal is incomplete, so repeat it", isDefinite: false)
-            }
-        }
-        return wasMember
+        try await assign(.outsider, to: member)
     }
 
-    /// Deletes the document's keys and this node's copy of its entries; only the owner can.
+    /// Changes the channel's roster, which is the one list of members, and then lets the keys follow it.
     ///
-    /// Repeat the call if it fails. The other members keep their ciphertexts until they delete their ``channel``.
+    /// - Returns: Whether anything has changed.
+    @discardableResult
+    func assign(_ role: Channel.Role, to member: PublicKey) async throws(VaultError) -> Bool {
+        var hasChanged: Bool = false
+        try await changeMembers { () throws(VaultError) in
+            let (keys, record) = try await readKeys(isConfirmed: role == .outsider)
+            let members: [PeerKey]
+            do throws(MeshError) {
+                hasChanged = try await channel.changeRoster(role, of: member)
+                members = try await channel.members.map { PeerKey($0.key) }
+            } catch {
+                throw VaultError(error)
+            }
+            let leavers: [PeerKey] = (record?.grants ?? []).map(\.key).filter { !members.contains($0) }
+            hasChanged = hasChanged || leavers.contains(PeerKey(member))
+            do throws(VaultError) {
+                for key in leavers {
+                    _ = try await vault.change(.revoke, keysName, Vault.Grant(key: key, role: .reader), false)
+                }
+                // A removal that is repeated may have failed after its revocation.
+                if role == .outsider || !leavers.isEmpty {
+                    var request: Vault.Request = Vault.Request(.put, keysName)
+                    request.value = try keys.adding(perform(Vault.DocumentKeys.generation))
+                    _ = try await vault.perform(request)
+                }
+                guard role != .outsider else { return }
+                _ = try await vault.change(.grant, keysName, Vault.Grant(key: PeerKey(member), role: .reader), false)
+            } catch {
+                throw VaultError(.unavailable, "\(error); the change is incomplete, so repeat it", isDefinite: false)
+            }
+        }
+        return hasChanged
+    }
+
+    /// Whether the owner's own replica of the vault has the keys, which needs no other node.
+    var isKnownToOwner: Bool {
+        get async throws(MeshError) {
+            let key: PeerKey = PeerKey(owner)
+            let id: Hash256 = Vault.Policy.id(owner: key, nameHash: Vault.Policy.hash(ofName: keysName, owner: key))
+            return try await vault.mesh.services.existingService(.vault)?.inspect { $0.record(of: id)?.value.isAbsent }
+                == false
+        }
+    }
+
+    /// Deletes the document's keys, and its entries on all members; only the owner can.
+    ///
+    /// Repeat the call if it fails.
     ///
     /// - Throws: ``VaultError/Reason/notFound`` if there are neither keys nor entries.
     public func delete() async throws(VaultError) {
@@ -147,7 +171,15 @@ public struct VaultDocument: Sendable {
                 guard error.reason == .notFound else { throw error }
                 hasExisted = false
             }
-            do throws(MeshError) { if try await channel.delete() { hasExisted = true } } catch {
+            do throws(MeshError) {
+                // An earlier build may have stored keys under a name that no channel can have.
+                if name.count <= Channel.Address.nameLimit {
+                    try await channel.deleteEverywhere()
+                    hasExisted = true
+                }
+            } catch .channelLeft {
+                // No node has its entries.
+            } catch {
                 throw VaultError(.unavailable, "\(error); the deletion is incomplete, so repeat it", isDefinite: false)
             }
             guard hasExisted else { throw VaultError(.notFound, "there is no such document") }
@@ -155,6 +187,9 @@ public struct VaultDocument: Sendable {
     }
 
     fileprivate func create() async throws(VaultError) {
+        guard (1...Channel.Address.nameLimit).contains(name.count) else {
+            throw VaultError(.invalidArgument, "the name of a document has 1 to \(Channel.Address.nameLimit) bytes")
+        }
         try await changeMembers { () throws(VaultError) in
             var request = Vault.Request(.create, keysName)
             request.value = try perform(Vault.DocumentKeys.generation)
@@ -165,7 +200,7 @@ public struct VaultDocument: Sendable {
     }
 
     /// Returns the keys that a restore stores, or `nil` if the present ones include the saved ones.
-    func keys(restoring saved: Bytes, over present: Bytes?) throws(VaultError) -> Bytes? {
+    package func keys(restoring saved: Bytes, over present: Bytes?) throws(VaultError) -> Bytes? {
         Vault.DocumentKeys.restoring(saved, over: present, fresh: try perform(Vault.DocumentKeys.generation))
     }
 
@@ -198,7 +233,7 @@ public struct VaultDocument: Sendable {
     /// Returns the keys of all epochs, the oldest first.
     ///
     /// - Parameter isConfirmed: Whether to refuse keys that may be out of date.
-    func keys(isConfirmed: Bool) async throws(VaultError) -> Vault.DocumentKeys {
+    package func keys(isConfirmed: Bool) async throws(VaultError) -> Vault.DocumentKeys {
         try await readKeys(isConfirmed: isConfirmed).keys
     }
 

@@ -1,5 +1,5 @@
 import MeshCore
-import MeshVault
+package import MeshVault
 
 /// Why a request to the vault failed.
 public struct VaultError: Error, Equatable, Sendable, CustomStringConvertible {
@@ -35,11 +35,13 @@ public struct VaultError: Error, Equatable, Sendable, CustomStringConvertible {
     /// A sentence for users, which contains neither the name nor the value.
     public let description: String
     /// The nodes whose answers were missing, if that is why the request failed.
-    private(set) var silentNodes: [NodeID] = []
+    package private(set) var silentNodes: [NodeID] = []
+    /// Whether an object was to be created that has or had a value.
+    private(set) var isTaken: Bool = false
     /// Whether too few replicas answered.
     private var lacksReplicas: Bool = false
 
-    init(_ reason: Reason, _ description: String, isDefinite: Bool = true) {
+    package init(_ reason: Reason, _ description: String, isDefinite: Bool = true) {
         (self.reason, self.description, self.isDefinite) = (reason, description, isDefinite)
     }
 
@@ -54,7 +56,7 @@ public struct VaultError: Error, Equatable, Sendable, CustomStringConvertible {
         return error
     }
 
-    init(_ error: MeshError) {
+    package init(_ error: MeshError) {
         let reason: Reason =
             switch error {
             case .accessDenied: .accessDenied
@@ -65,7 +67,7 @@ public struct VaultError: Error, Equatable, Sendable, CustomStringConvertible {
         self.init(reason, "\(error)", isDefinite: error.isDefinite)
     }
 
-    init(_ failure: Vault.Failure, _ outcome: Vault.Outcome) {
+    package init(_ failure: Vault.Failure, _ outcome: Vault.Outcome) {
         let reason: Reason =
             switch failure.reason {
             case .notFound: .notFound
@@ -88,6 +90,6 @@ public struct VaultError: Error, Equatable, Sendable, CustomStringConvertible {
         if failure.isIndefinite { text += "; the change may still take effect" }
         self.init(reason, text, isDefinite: !failure.isIndefinite)
         if reason == .unavailable || reason == .unconfirmed { silentNodes = Array(outcome.missing) }
-        lacksReplicas = failure.reason == .unavailable
+        (lacksReplicas, isTaken) = (failure.reason == .unavailable, failure.reason == .exists)
     }
 }

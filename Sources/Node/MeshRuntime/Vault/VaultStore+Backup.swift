@@ -13,7 +13,7 @@ extension VaultStore {
             case unchanged
             /// It has another value, which was kept.
             case kept
-            /// The backup's value has expired, so nothing was written.
+            /// The backup's value, or the one that replaced it, has expired, so nothing was written.
             case expired
         }
 
@@ -40,7 +40,7 @@ extension VaultStore {
     /// Produces a backup in parts.
     ///
     /// It is valid only once the last part is written.
-    func backup(force: Bool, into write: ([UInt8]) async throws(VaultError) -> Void) async throws(VaultError) {
+    package func backup(force: Bool, into write: ([UInt8]) async throws(VaultError) -> Void) async throws(VaultError) {
         var count = 0
         let unconfirmed = VaultError(
             .unconfirmed, "some replicas are down, and the others cannot rule out that they lost objects")
@@ -108,11 +108,11 @@ extension VaultStore {
     }
 
     /// Restores one value that has been decrypted, or returns `nil` if it has expired.
-    func restore(
+    package func restore(
         _ value: Bytes, named name: Bytes, in space: Space, expires: Instant?, metadata: [String: String],
         overwrite: Bool, force: Bool
     ) async throws(VaultError) -> (result: Restored.Result, info: Info)? {
-        if let expires, expires <= SystemClock.now.wall { return nil }
+        if let expires, expires <= mesh.configuration.standing.cautiousNow.wall { return nil }
         var present: (value: Bytes, info: Info)?
         do { present = try await read(name) } catch {
             guard error.reason == .notFound || error.reason == .corrupt && overwrite else { throw error }
@@ -135,6 +135,11 @@ extension VaultStore {
             let isSame: Bool = present.value == value && present.info.metadata == metadata && ends[0] == ends[1]
             if isSame || !overwrite { return (isSame ? .unchanged : .kept, present.info) }
         }
-        return (.restored, try await perform(request).info)
+        do { return (.restored, try await perform(request).info) } catch {
+            guard error.isTaken, !overwrite, present == nil else { throw error }
+            // A later value has expired, and no older one may take its place.
+            guard let info = try? await info(of: name) else { return nil }
+            return (.kept, info)
+        }
     }
 }

@@ -39,14 +39,29 @@ extension VaultStore {
     ) async throws(VaultError) -> [BatchResult<Void>] {
         guard !prefix.isEmpty else { throw VaultError(.invalidArgument, "the prefix to delete must not be empty") }
         let own = try identity.publicKey
-        let listing = try await listAll(owner: owner ?? own, prefix: prefix)
-        guard listing.isConfirmed || force else {
-            throw VaultError(.unconfirmed, "the replicas that answered cannot rule out that they lost an object")
-        }
-        let names = listing.objects.map { $0.name }
+        let names: [Bytes] = try await confirmedNames(of: owner ?? own, prefix: prefix, force: force)
         return await batch(names, size: { _ in 0 }) { index throws(VaultError) in
             try await delete(names[index], owner: owner, force: force)
         }
+    }
+
+    /// Lists the objects and documents that this node owns, and deletes each; a frozen object fails.
+    public func deleteEverything(force: Bool = false) async throws(VaultError) -> [BatchResult<Void>] {
+        let (own, prefix): (PublicKey, Bytes) = (try identity.publicKey, VaultDocument.keysPrefix)
+        let names: [Bytes] = try await confirmedNames(of: own, prefix: Bytes(), force: force)
+        return await batch(names, size: { _ in 0 }) { index throws(VaultError) in
+            let name: Bytes = names[index]
+            guard name.hasPrefix(prefix) else { return try await delete(name, force: force) }
+            try await document(name.part(prefix.count..<name.count), owner: own).delete()
+        }
+    }
+
+    private func confirmedNames(of owner: PublicKey, prefix: Bytes, force: Bool) async throws(VaultError) -> [Bytes] {
+        let listing = try await listAll(owner: owner, prefix: prefix)
+        guard listing.isConfirmed || force else {
+            throw VaultError(.unconfirmed, "the replicas that answered cannot rule out that they lost an object")
+        }
+        return listing.objects.map { $0.name }
     }
 
     /// Runs an operation for the index of each name, 16 at a time.

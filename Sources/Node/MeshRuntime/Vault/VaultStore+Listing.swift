@@ -32,7 +32,7 @@ extension VaultStore {
         /// Returns the number of objects in a space.
         public func count(in space: Space) -> Int { listing.objects.count { $0.space == space } }
 
-        var json: JSON {
+        package var json: JSON {
             var json: JSON = ["objects": .count(listing.objects.count), "bytes": .count(byteCount)]
             json.add("owned", .count(ownedCount))
             for space in Space.allCases { json.add(space.rawValue, .count(count(in: space))) }
@@ -73,6 +73,8 @@ extension VaultStore {
             guard info.name.hasPrefix(prefix), space == nil || info.space == space else { return false }
             return text.isEmpty || info.name.slice.firstRange(of: text.slice) != nil
                 || value.slice.firstRange(of: text.slice) != nil
+                || inValues
+                    && info.metadata.contains { Array("\($0.key)=\($0.value)".utf8).firstRange(of: text.slice) != nil }
         }
     }
 

@@ -19,7 +19,7 @@ extension VaultStore {
     }
 
     /// Returns an object as its replicas store it.
-    func stored(_ name: Bytes, owner: PublicKey?) async throws(VaultError) -> StoredVaultObject {
+    package func stored(_ name: Bytes, owner: PublicKey?) async throws(VaultError) -> StoredVaultObject {
         let (success, outcome) = try await send(Vault.Request(.export, name, owner: owner.map { PeerKey($0) }))
         guard let object = success.object else { throw VaultError(.corrupt, "the object is not authentic") }
         return StoredVaultObject(object, isConfirmed: outcome.isConfirmed)
@@ -34,7 +34,7 @@ extension VaultDocument {
         try await stored().open(with: reader)
     }
 
-    func stored() async throws(VaultError) -> StoredDocument {
+    package func stored() async throws(VaultError) -> StoredDocument {
         let keys = try await vault.stored(keysName, owner: owner)
         return StoredDocument(keys: keys, entries: try await encryptedEntries())
     }
@@ -45,7 +45,7 @@ package struct StoredDocument {
     fileprivate let keys: StoredVaultObject
     fileprivate let entries: [VaultDocument.Entry]
 
-    var bytes: [UInt8] {
+    package var bytes: [UInt8] {
         var writer = WireWriter()
         writer.bytes(Bytes(keys.bytes))
         for entry in entries {
@@ -98,7 +98,7 @@ package struct StoredVaultObject {
         }
     }
 
-    var bytes: [UInt8] { [isConfirmed ? 1 : 0] + Vault.encoding(of: object).storage }
+    package var bytes: [UInt8] { [isConfirmed ? 1 : 0] + Vault.encoding(of: object).storage }
 
     /// Verifies and decrypts the object, without a running node.
     package func open(with identity: Identity) throws(VaultError) -> (value: Bytes, info: VaultStore.Info) {

@@ -87,7 +87,7 @@ extension VaultStore {
             signature = success.object?.record.value.signature
         }
 
-        static func pairs(of metadata: [String: String]) -> [Bytes] {
+        package static func pairs(of metadata: [String: String]) -> [Bytes] {
             metadata.sorted { $0.key < $1.key }.flatMap { [Bytes($0.key), Bytes($0.value)] }
         }
 
@@ -123,5 +123,5 @@ extension VaultStore {
 }
 
 extension VaultStore.Grant {
-    var json: JSON { ["key": .text("\(key)"), "role": .text(role.rawValue)] }
+    package var json: JSON { ["key": .text("\(key)"), "role": .text(role.rawValue)] }
 }

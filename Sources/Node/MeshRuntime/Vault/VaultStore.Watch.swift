@@ -137,7 +137,7 @@ extension VaultStore {
 }
 
 extension VaultStore.Change {
-    var json: JSON {
+    package var json: JSON {
         func json(_ event: String, _ members: JSON) -> JSON {
             guard case .object(let members) = members else { return members }
             return .object([("event", .text(event))] + members)

@@ -1,6 +1,6 @@
 public import MeshCore
 import MeshCryptography
-import MeshVault
+package import MeshVault
 
 extension Mesh {
     /// The cluster's encrypted storage, as this node's key may use it.
@@ -40,27 +40,29 @@ public struct VaultStore: Sendable {
         try await put(value, named: name, owner: owner, in: space, force: force, timeToLive: nil)
     }
 
-    /// Stores a value that expires or has metadata; both belong to this value, and end with the next put.
+    /// The time to live that removes an expiry.
+    public static var forever: Interval { Vault.forever }
+
+    /// Stores a value with an expiry or metadata; what is `nil` stays as the previous value had it.
     ///
     /// Every member must run a build that has them.
     ///
     /// - Parameters:
-    ///   - timeToLive: How long after this call reads find nothing, each by its node's clock. No older value returns,
-    ///     and the grants end, as with a deletion. A frozen object cannot expire.
+    ///   - timeToLive: How long after this call reads find nothing, or ``forever``. No older value returns, and the
+    ///     grants end, as with a deletion. A frozen object cannot expire.
     ///   - metadata: Up to 64 keys and 2 KiB, which are encrypted like the name, and part of the ``Info``.
     @discardableResult
     public func put(
         _ value: Bytes, named name: Bytes, owner: PublicKey? = nil, in space: Space = .private, force: Bool = false,
-        timeToLive: Interval? = nil, metadata: [String: String] = [:]
+        timeToLive: Interval? = nil, metadata: [String: String]? = nil
     ) async throws(VaultError) -> Info {
-        try checkUnreserved(name)
         guard timeToLive.map({ $0 > .zero }) != false else {
             throw VaultError(.invalidArgument, "the time to live must be positive")
         }
         var request = Vault.Request(.put, name, owner: owner.map { PeerKey($0) })
         (request.value, request.space, request.isForced) = (value, space.stored, force)
-        (request.expires, request.metadata) = (timeToLive.map { SystemClock.now.wall + $0 }, Info.pairs(of: metadata))
-        return try await perform(request).info
+        request.update(timeToLive: timeToLive, metadata: metadata.map { Info.pairs(of: $0) })
+        return try await serve(request).info
     }
 
     /// Returns a value, or `nil` if there is none.
@@ -90,10 +92,9 @@ public struct VaultStore: Sendable {
     ///
     /// Only the owner can use the name again, in the same space. A document has ``VaultDocument/delete()``.
     public func delete(_ name: Bytes, owner: PublicKey? = nil, force: Bool = false) async throws(VaultError) {
-        try checkUnreserved(name)
         var request = Vault.Request(.delete, name, owner: owner.map { PeerKey($0) })
         request.isForced = force
-        _ = try await perform(request)
+        _ = try await serve(request)
     }
 
     /// Lets a key read the present value and all later ones of one of this node's objects, or changes its role.
@@ -118,6 +119,15 @@ public struct VaultStore: Sendable {
         return try await change(.revoke, name, Vault.Grant(key: PeerKey(key), role: .reader), force)
     }
 
+    /// Performs an application's request.
+    package func serve(_ request: Vault.Request) async throws(VaultError)
+        -> (success: Vault.Success, unreached: [NodeID], info: Info)
+    {
+        if request.kind.isWrite { try checkUnreserved(request.name) }
+        let (success, outcome) = try await send(request)
+        return (success, outcome.missing, try Info(success, outcome, request))
+    }
+
     /// Protects the keys of documents, without which their entries are lost.
     private func checkUnreserved(_ name: Bytes) throws(VaultError) {
         guard name.hasPrefix(VaultDocument.keysPrefix) else { return }
@@ -139,7 +149,7 @@ public struct VaultStore: Sendable {
     }
 
     /// This node's key.
-    var identity: Identity {
+    package var identity: Identity {
         get throws(VaultError) {
             guard let identity = mesh.services.identity else {
                 throw VaultError(.configuration("the vault needs a node with an identity"))

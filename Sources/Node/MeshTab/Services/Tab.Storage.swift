@@ -146,21 +146,19 @@ extension Tab {
             case "storage.create":
                 try replicas.create(call, id: newSetID, &context)
                 useReplicaSet(&context)
-            case "dht.get":
-                let key = DHT.Key.named(try arguments["key"].string())
-                stepDHT(.command(.application(.get(id: id, key, timeout: Self.timeout))), &context)
-            case "dht.put":
-                var write = DHT.Write(.named(try arguments["key"].string()), try arguments["value"].optionalString())
-                if arguments["ttl"] != .null {
-                    write.timeToLive = .milliseconds(min(max(try arguments["ttl"].integer(), 0), 1 << 40))
-                }
-                stepDHT(.command(.application(.write(id: id, write, timeout: Self.timeout))), &context)
+            case "dht.get", "dht.put":
+                let command: (UInt64) -> DHT.Command = try DHT.Call(method: call.method).command(
+                    .named(try arguments["key"].string()), try arguments["value"].optionalString(),
+                    CallArguments(fields: arguments), timeout: Self.timeout)
+                stepDHT(.command(.application(command(id))), &context)
             case "vault.list":
                 let owner = try arguments["owner"].optionalKey()
                 listings.append(VaultListing(call: call.id, owner: owner, prefix: try arguments["prefix"].string()))
                 begin(Vault.Request(.list, owner: owner), for: call.id, as: nil, &context)
             case _:
-                let request = try Self.vaultRequest(call, at: context.now)
+                let request: Vault.Request = try Vault.Call(method: call.method).request(
+                    try arguments["name"].string(), try arguments["value"].optionalString() ?? Bytes(),
+                    CallArguments(fields: arguments))
                 let reader = request.kind == .get ? try arguments["reader"].optionalKey() : nil
                 if !request.kind.isWrite { reads.append(call.id) }
                 begin(request, for: call.id, as: reader, &context)
@@ -193,36 +191,6 @@ extension Tab {
             guard let reply = listings[index].reply else { return }
             listings.remove(at: index)
             context.effects.append(.emitWhenDurable(reply))
-        }
-
-        private static func vaultRequest(_ call: Call, at now: Instant) throws(Failure) -> Vault.Request {
-            let arguments = call.arguments
-            var request = Vault.Request(.get, try arguments["name"].string())
-            request.owner = try arguments["owner"].optionalKey()
-            switch call.method {
-            case "vault.get": break
-            case "vault.put":
-                (request.kind, request.value) = (.put, try arguments["value"].string())
-                if arguments["metadata"] != .null { request.metadata = try arguments["metadata"].strings() }
-                guard arguments["ttl"] != .null else { break }
-                request.expires = now + .milliseconds(min(max(try arguments["ttl"].integer(), 0), 1 << 40))
-            case "vault.delete": request.kind = .delete
-            case "vault.grant", "vault.revoke":
-                request.kind = call.method == "vault.grant" ? .grant : .revoke
-                let role: Vault.Role = arguments["role"].isWord("writer") ? .writer : .reader
-                guard request.kind == .revoke || role == .writer || arguments["role"].isWord("reader") else {
-                    throw Failure("bad-argument", "the role must be reader or writer")
-                }
-                request.grant = Vault.Grant(key: try arguments["key"].parsedKey(), role: role)
-            case _: throw .unknownMethod
-            }
-            switch try arguments["space"].optionalString() ?? "private" {
-            case "private": request.space = .private
-            case "public": request.space = .public
-            case "frozen": request.space = .frozen
-            case _: throw Failure("bad-argument", "the space must be private, public or frozen")
-            }
-            return request
         }
 
         // MARK: - The machines

@@ -9,14 +9,26 @@ extension ChannelModel {
         let (timeline, history) = (node.timeline, node.history() ?? [])
         let order: [Int] = timeline.compactMap { indices[$0.batch.hash] }
         guard order.sorted() == applied.members else { return "has other batches than the node has applied" }
-        let edits: [(id: String, value: Bytes?)] = order.flatMap { Self.edits(of: batches[$0]) }
-        guard edits.map({ $0.id }) == history.map({ "\($0.id.author):\($0.id.sequence)" }) else {
-            return "lacks an edit, or has one too many"
+        let compacted: SortedSet<Channel.BatchHash> = SortedSet(node.compactedBatches.map { $0.hash })
+        var revisions: ArraySlice<Channel.Revision> = history[...]
+        for index in order {
+            let isCompacted: Bool = compacted.contains(batches[index].hash)
+            for edit in Self.edits(of: batches[index]) {
+                let mayBeErased: Bool = isCompacted && edit.isOfSetOrText
+                guard let revision = revisions.first, edit.id == "\(revision.id.author):\(revision.id.sequence)" else {
+                    if mayBeErased { continue }
+                    return "lacks the edit \(edit.id)"
+                }
+                revisions.removeFirst()
+                guard let written = edit.value, let shown = revision.action.values.first ?? nil,
+                    KeyValueStore.Manifest(written) == nil, shown != written
+                else { continue }
+                var rest: ArraySlice<UInt8> = shown.slice
+                for byte in written.slice where rest.first == byte { rest.removeFirst() }
+                if !mayBeErased || !rest.isEmpty { return "has another value for \(edit.id)" }
+            }
         }
-        for (edit, revision) in zip(edits, history) {
-            guard let written = edit.value, let shown = revision.action.values.first ?? nil else { continue }
-            if KeyValueStore.Manifest(written) == nil, shown != written { return "has another value for \(edit.id)" }
-        }
+        guard revisions.isEmpty else { return "has an edit too many" }
         guard !history.isEmpty else { return nil }
         let middle: Channel.Revision = history[history.count / 2]
         var state: NodeState = NodeState()
@@ -41,14 +53,15 @@ extension ChannelModel {
             guard revision.stream == stream, revision.action.values.contains(nil) else { return nil }
             return (revision.keys, revision.action == .write(nil))
         }
-        return node.rewound(to: time, for: stream) { keys, isRegister in
-            !erased.contains { $0.keys == keys && $0.isRegister == isRegister }
+        return node.rewound(to: time, for: stream) { keys, type in
+            (type == .register || type == .list)
+                && !erased.contains { $0.keys == keys && $0.isRegister == (type == .register) }
         } == nil
     }
 
     /// The edits of the application, each with the first value that it adds.
-    private static func edits(of batch: Channel.Batch) -> [(id: String, value: Bytes?)] {
-        var (edits, number): ([(id: String, value: Bytes?)], Int) = ([], Int(batch.first))
+    private static func edits(of batch: Channel.Batch) -> [(id: String, value: Bytes?, isOfSetOrText: Bool)] {
+        var (edits, number): ([(id: String, value: Bytes?, isOfSetOrText: Bool)], Int) = ([], Int(batch.first))
         for operation in batch.operations {
             var change: Channel.Change<Channel.OperationReference> = operation.change
             while case .at(_, let inner) = change { change = inner }
@@ -61,7 +74,12 @@ extension ChannelModel {
                 case .pass, .add, .reset, .erase, .drop, .at: (nil, 1)
                 }
             if change != .pass, !operation.isMarker, !Channel.Node.holdsPieces(operation.stream) {
-                edits.append(("\(batch.author):\(number)", value))
+                let isOfSetOrText: Bool =
+                    switch change {
+                    case .insert, .remove, .type: true
+                    case _: false
+                    }
+                edits.append(("\(batch.author):\(number)", value, isOfSetOrText))
             }
             number += count
         }

@@ -137,3 +137,12 @@ extension DHT.Message {
     /// `false`: a simulation decodes a sample.
     package static var isAlwaysDecoded: Bool { false }
 }
+
+extension DHT.Found {
+    /// Says that the sender has lost data, and must count towards no majority.
+    ///
+    /// It names itself as its only contact, which nodes that know all members do not otherwise read.
+    mutating func abstain(as sender: KeyedNode) { contacts = [sender] }
+
+    func abstains(_ sender: NodeID) -> Bool { contacts.count == 1 && contacts[0].node == sender }
+}

@@ -68,6 +68,7 @@ extension DHT.Node {
         guard let index = position, operation.peers[index].state != .answered else { return }
         operation.peers[index].state = .answered
         operation.peers[index].isOverdue = false
+        if knowsAllMembers, found.abstains(node) { operation.peers[index].isVoter = false }
         operation.peers[index].agrees = found.isGranted
         operation.round = max(operation.round, operation.peers[index].round)
         operation.reserved = max(operation.reserved, found.reserved)

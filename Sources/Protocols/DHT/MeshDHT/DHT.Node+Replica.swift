@@ -1,10 +1,13 @@
 import MeshCore
 import MeshCryptography
+package import MeshServices
 
 /// Answers lookups, keeps records, and lets them expire.
 extension DHT.Node {
     /// The most reservations that may be unfulfilled.
     private static var reservationLimit: Int { 10_000 }
+
+    package mutating func update(_ doubts: HostDoubts) { self.doubts = doubts }
 
     mutating func handleFind(_ find: DHT.Find, from node: NodeID, _ outbox: inout Effects) {
         var found = DHT.Found(call: find.call)
@@ -17,6 +20,7 @@ extension DHT.Node {
                 }
             }
         }
+        if doubts.data { found.abstain(as: own) }
         let record = store[find.target]
         if let record, now < record.retainedUntil {
             found.holdsKnown = find.known != 0 && find.known == record.fingerprint
@@ -112,6 +116,10 @@ extension DHT.Node {
 
     /// - Complexity: O(log records) for each that is due, and O(reservations).
     mutating func handleExpiryTimer(_ outbox: inout Effects) {
+        guard !doubts.date else {
+            nextExpiry = .distantFuture
+            return scheduleExpiry(at: min(now, store.nextDeadline), &outbox)
+        }
         var changes: [DHT.Change] = []
         var next = Instant.distantFuture
         let now = now

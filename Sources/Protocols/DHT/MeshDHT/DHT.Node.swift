@@ -40,6 +40,7 @@ extension DHT {
         package internal(set) var store = Store()
         /// No record is due earlier.
         var nextExpiry: Instant = .distantFuture
+        var doubts: HostDoubts = HostDoubts()
         /// The locations that remain to be republished in this round.
         var republishQueue: [Hash256] = []
         /// The locations that some replica is known to lack, which come first.

@@ -20,4 +20,23 @@ package protocol ServiceMachine: StateMachine where Message: WireCodable {
 
     /// Returns the number of the application's request that an output completes, or `nil` if it is an event.
     static func completedRequest(in output: Output) -> UInt64?
+
+    /// Replaces what the host doubts about its node, between two steps.
+    mutating func update(_ doubts: HostDoubts)
+}
+
+extension ServiceMachine {
+    @usableFromInline
+    package mutating func update(_ doubts: HostDoubts) {}
+}
+
+/// What a node cannot rely on at present.
+@usableFromInline
+package struct HostDoubts: Equatable, Sendable {
+    /// No other member's clock has confirmed the date, so nothing may be erased for having expired.
+    package var date: Bool
+    /// The node has lost data and is refilling, so what it lacks may exist.
+    package var data: Bool
+
+    package init(date: Bool = false, data: Bool = false) { (self.date, self.data) = (date, data) }
 }

@@ -3,6 +3,9 @@ package import MeshCryptography
 package import MeshServices
 
 extension Vault {
+    /// The time to live from which a value never expires, about 35 years.
+    package static var forever: Interval { .milliseconds(OperationParameter.forever) }
+
     /// What the application asks for.
     package struct Request: FieldListable, CustomStringConvertible {
         /// The kinds of requests.
@@ -22,7 +25,7 @@ extension Vault {
             /// Stores this node's copy at a majority of the replicas that the object has without this node.
             case handOver
             case put
-            /// Writes a value unless the object has one.
+            /// Writes a value unless the object has one, or had one that has expired.
             case create
             case delete
             case grant
@@ -60,8 +63,12 @@ extension Vault {
         package var value: Bytes = Bytes()
         /// When the value expires; `nil` for never.
         package var expires: Instant?
+        /// Replaces ``expires``; it counts from when the replicas have answered, and so have confirmed the date.
+        package var timeToLive: Interval?
         /// See ``Header/metadata``.
         package var metadata: [Bytes] = []
+        /// Whether a put takes these from the value that it replaces.
+        package var keeps: (expiry: Bool, metadata: Bool) = (false, false)
         /// The space in which to write.
         ///
         /// It must be that of an existing object, so that nothing is published by mistake.
@@ -85,7 +92,15 @@ extension Vault {
             (self.kind, self.name, self.owner) = (kind, name, owner)
         }
 
-        package var needsUpgrade: Bool { expires != nil || !metadata.isEmpty || isForGroup }
+        package var needsUpgrade: Bool { expires != nil || timeToLive != nil || !metadata.isEmpty || isForGroup }
+
+        /// Makes the request an update: whatever is `nil` stays as the previous value had it.
+        ///
+        /// - Parameter timeToLive: ``Vault/forever`` removes the expiry.
+        package mutating func update(timeToLive: Interval?, metadata: [Bytes]?) {
+            keeps = (timeToLive == nil, metadata == nil)
+            (self.timeToLive, self.metadata) = (timeToLive.flatMap { $0 < Vault.forever ? $0 : nil }, metadata ?? [])
+        }
 
         package func list<Sink: FieldSink>(into sink: inout Sink) {
             sink.fields(kind, owner, name, id, value)

@@ -1,5 +1,6 @@
 import Dispatch
 import Glibc
+import MeshControl
 import MeshCore
 import MeshRuntime
 import Synchronization

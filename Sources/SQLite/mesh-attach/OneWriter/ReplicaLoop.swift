@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import MeshControl
 import MeshCore
 import MeshFollowers
 import MeshRuntime

@@ -1,6 +1,7 @@
 import CommandArguments
 import FoundationEssentials
 import Glibc
+import MeshControl
 import MeshCore
 import MeshRuntime
 

@@ -122,6 +122,20 @@ package enum Files {
         }
     }
 
+    /// Reads all of standard input.
+    ///
+    /// - Throws: `UsageError` as soon as it has exceeded `limit`.
+    package static func standardInput(limit: Int) throws -> [UInt8] {
+        let bytes: [UInt8]
+        do { bytes = try Platform.read(.standardInput, expecting: 0, upTo: limit + 1) } catch {
+            throw UsageError("standard input cannot be read: \(reason(error))")
+        }
+        guard bytes.count <= limit else {
+            throw UsageError("standard input is over the limit of \(limit) bytes (\(Units.size(limit)))")
+        }
+        return bytes
+    }
+
     /// Opens and truncates a file for writing; `-` is standard output.
     ///
     /// - Throws: `UsageError` when it cannot be written.

@@ -68,7 +68,7 @@ struct FolderInventoryTests {
 
         try run("restore saved y")
         #expect(try !warns("y"))
-        try run("channel delete y payroll --creator a")
+        try run("channel delete y payroll --creator a --force")
         #expect(nodes.stop("y") == 0)
         try FileManager.default.removeItem(atPath: nodes.path("y/log"))
         #expect(try !warns("y"))

@@ -1,5 +1,6 @@
 import CommandTestKit
 import Foundation
+import MeshControl
 import MeshRuntime
 import Testing
 

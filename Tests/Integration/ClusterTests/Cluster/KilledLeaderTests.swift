@@ -1,6 +1,7 @@
 import CommandTestKit
 import Dispatch
 import Foundation
+import MeshControl
 import MeshCore
 import MeshRuntime
 import Simulator

@@ -1,6 +1,7 @@
 import CommandTestKit
 import Foundation
 import Glibc
+import MeshControl
 import MeshCore
 import MeshRuntime
 import Testing

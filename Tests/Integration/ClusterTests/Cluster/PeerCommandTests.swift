@@ -1,5 +1,6 @@
 import CommandTestKit
 import Foundation
+import MeshControl
 import MeshCore
 import MeshRuntime
 import Testing

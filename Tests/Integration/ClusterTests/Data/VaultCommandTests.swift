@@ -168,7 +168,7 @@ struct VaultCommandTests {
         #expect(try vault("put a pass x --ttl 1h --meta type=confidential").status == 0)
         let details = try vault("info a pass").output.split(separator: "\n").suffix(2)
         #expect(details.first?.hasPrefix("expires\t") == true && details.last == "meta\ttype=confidential")
-        #expect(try vault("backup a saved").status == 0 && vault("put a pass y").status == 0)
+        #expect(try vault("backup a saved").status == 0 && vault("put a pass y --ttl none --meta none").status == 0)
         #expect(try !vault("info a pass").output.contains("expires"))
         #expect(try vault("restore a saved --overwrite").output == "pass\trestored\n")
         #expect(try vault("restore c saved --key a").status == 0)

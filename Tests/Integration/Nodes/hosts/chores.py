@@ -32,9 +32,10 @@ def reuse_name(operator: "Operator") -> None:
     name, author = "reused", rng.choice(cluster.members)
     author.call("POST", f"/channels/{name}/log", b"first")
     rest(operator)
+    query = "everywhere" if cluster.plan["number"] % 2 and not cluster.plan["bft"] else "force"
     while holders := [node for node in cluster.members if name in (node.call("GET", "/channels").json() or [])]:
         for node in holders:
-            node.call("DELETE", f"/channels/{name}")
+            node.call("DELETE", f"/channels/{name}?{query}")
         time.sleep(rng.choice([0.5, 3]))
     others, kind.channels = kind.channels, [Channel(name, author=rng.choice(cluster.members))]
     kind.write(kind.channels[0].author, rng)

@@ -73,7 +73,7 @@ class Documents(Channels):
         super().bequeath(node)
 
     def delete(self, channel: Channel) -> None:
-        """Has the owner delete the document, and every other node its ciphertexts."""
+        """Has the owner delete the document, and waits until no node has its ciphertexts."""
         owner, channel.members, channel.is_deleted = channel.creator, [], True
 
         def refusal() -> str:
@@ -86,9 +86,9 @@ class Documents(Channels):
             return "" if response.status in (200, 404) else unsettled(self.cluster) or reason
 
         def remainder() -> str:
-            others = [node for node in self.cluster.members if node is not owner]
-            kept = [node.name for node in others if node.call("DELETE", channel.path).status != 200]
-            return (unsettled(self.cluster) or f"{kept} cannot delete {channel.name}") if kept else ""
+            listed = {node.name: node.call("GET", "/channels").json() or [] for node in self.cluster.members}
+            kept = [name for name, names in listed.items() if any(each.endswith(f"/{channel.name}") for each in names)]
+            return (unsettled(self.cluster) or f"{kept} still have {channel.name}") if kept else ""
 
         insist(self.cluster, refusal)
         record("note", text=f"{owner.name} has deleted {channel.name}")

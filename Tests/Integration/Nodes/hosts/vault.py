@@ -47,7 +47,9 @@ class Vault:
         value = new_value(LARGE if "large" in self.options and rng.random() < 0.6 else 0)
         if self.cluster.uses("vault-expiry") and rng.random() < 0.3:
             return self.lend(item, node, value)
-        response = node.call("PUT", item.path, encode(value), 6)
+        # Such a value outlasts the run, unless a wrong clock ends it.
+        life = "&life=3600000" if self.cluster.plan["wrong_clock"] else ""
+        response = node.call("PUT", item.path + life, encode(value), 6)
         return record_write("vault", item.name, value, node, response, scope=item.name)
 
     def lend(self, item: Item, node: Node, value: str) -> bool:

@@ -204,7 +204,9 @@ struct SimulatedChannelHost: StateMachine {
     /// Steps the host; its records come first, so the simulator holds all else back until they are durable.
     private mutating func stepHost(at now: ClockReading, _ outbox: inout Effects) {
         guard var running = host.take() else { return }
-        var deadline = running.step(exchange(&news, with: ChannelPeers.News()), exchange(&requests, with: []))
+        running.beginIteration(exchange(&news, with: ChannelPeers.News()), exchange(&requests, with: []))
+        for phase in LoopPhase.order { running.perform(phase) }
+        var deadline = running.nextDeadline
         for record in exchange(&running.platform.changes, with: []) { outbox.persist(record) }
         let effects = exchange(&running.platform.effects, with: [])
         let answers = exchange(&running.platform.answers, with: [])

@@ -119,6 +119,15 @@ struct SimulatedPlatform: ChannelPlatform, Sendable {
         write(.write(Self.copiesPath, Bytes(ChannelCopyTarget.encoded(targets))))
     }
 
+    func loadNames() throws(Files.Failure) -> ChannelNames {
+        disk.folder.files[Bytes(ChannelNames.fileName)].flatMap { try? ChannelNames.decoded($0.storage) }
+            ?? ChannelNames()
+    }
+
+    mutating func save(_ names: ChannelNames) throws(Files.Failure) {
+        write(.write(Bytes(ChannelNames.fileName), Bytes(names.encoded)))
+    }
+
     mutating func changeMemberships<Value: Sendable>(_ change: (inout MembershipTable<Keys>) -> Value) -> Value {
         change(&memberships)
     }

@@ -1,5 +1,6 @@
 import MeshCore
 import MeshRuntime
+import MeshServices
 import Testing
 
 @Suite("Which nodes join a channel by themselves")
@@ -22,6 +23,21 @@ struct ChannelPlacementTests {
         all += delays([NodeID(1): .empty]) + delays([NodeID(9): .stored])
         all += delays([NodeID(1): .stored], name: Bytes(String(repeating: "a", count: 64) + "/c"))
         #expect(all.allSatisfy { $0 == nil })
+    }
+
+    @Test("The first to join are in the regions without a copy, also if the writer's region has enough")
+    func regions() {
+        var layout = Regions.Layout()
+        for (node, region) in zip(cluster, ["eu", "eu", "eu", "eu", "us", "asia"] as [Bytes]) { layout[node] = region }
+        let placement = ChannelPlacement(copies: 3, in: cluster, layout: layout)
+        for name in (0..<50).map({ Bytes("c\($0)") }) {
+            for holderCount in UInt64(1)...3 {
+                var states = SortedMap<NodeID, MembershipRecord.State>()
+                for node in 1...holderCount { states[NodeID(node)] = .stored }
+                let first = cluster.filter { placement.delay(for: $0, joining: name, states: states) == .zero }
+                #expect(first == [NodeID(5), NodeID(6)])
+            }
+        }
     }
 
     @Test("The copies of many channels spread evenly")

@@ -75,7 +75,7 @@ struct GuardedGroup {
 
     /// Stops a node, which saves its marks only if it is not killed.
     mutating func stop(_ node: Int, isKilled: Bool) {
-        if !isKilled, let status = processes[node]?.raft.status, processes[node]?.amnesiaGuard.end(status) == true {
+        if !isKilled, let raft = processes[node]?.raft, processes[node]?.amnesiaGuard.end(raft) == true {
             save(node)
         }
         processes[node] = nil
@@ -165,23 +165,32 @@ struct GuardedGroup {
     /// Lets 25 ms pass.
     private mutating func tick() {
         now = now + .milliseconds(25)
-        let now = now
+        let arrived = exchange(&frames, with: [])
         for node in Self.nodes {
-            examine(node)
-            for timer in processes[node]?.timers.filter({ $0.at <= now }) ?? [] {
+            // The transport takes the reports before the iteration.
+            for case (.report(let report), let sender, node) in arrived
+            where processes[node]?.amnesiaGuard.exchange.receive(report, from: Self.id(sender)) == true {
+                save(node)
+            }
+            for phase in LoopPhase.order { perform(phase, on: node, arrived) }
+        }
+    }
+
+    private mutating func perform(_ phase: LoopPhase, on node: Int, _ arrived: [(frame: Frame, from: Int, to: Int)]) {
+        switch phase {
+        case .checkLog: examine(node)
+        case .receive:
+            for case (.message(let message), let sender, node) in arrived {
+                let (log, peer) = (processes[node]?.raft.log, Self.id(sender))
+                guard processes[node]?.amnesiaGuard.admits(message, from: peer, log: { log }) == true else { continue }
+                step(node, .receive(message, from: peer))
+            }
+        case .commit:
+            for timer in processes[node]?.timers.filter({ [now] in $0.at <= now }) ?? [] {
                 processes[node]?.timers.removeAll { $0.name == timer.name }
                 step(node, .timer(timer.name))
             }
-        }
-        for (frame, sender, node) in exchange(&frames, with: []) {
-            switch frame {
-            case .report(let report):
-                if processes[node]?.amnesiaGuard.exchange.receive(report, from: Self.id(sender)) == true { save(node) }
-            case .message(let message):
-                guard processes[node]?.amnesiaGuard.admits(message, from: Self.id(sender)) == true else { continue }
-                step(node, .receive(message, from: Self.id(sender)))
-            }
-            examine(node)
+        case .checkStanding, .forward, .takeRequests, .release, .maintain: break
         }
     }
 

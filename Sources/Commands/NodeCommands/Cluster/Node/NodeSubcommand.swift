@@ -1,5 +1,6 @@
 import Dispatch
 import Foundation
+import MeshControl
 import MeshCore
 import MeshRuntime
 import SimulationCommands

@@ -1,4 +1,5 @@
 import Foundation
+import MeshControl
 import MeshCore
 import MeshRuntime
 import SimulationCommands
@@ -112,9 +113,23 @@ extension ChannelSubcommand {
     @Sendable static func history(_ request: ChannelRequest, _ client: inout ControlClient) throws -> ExitStatus {
         let url: String = (request.names.count == 2 ? request.stream : request.channel) + "?history"
         var isCut: Bool = false
-        try forEachPage(of: url, isText: false, request, &client) { page, items in
-            isCut = page["checkpoint"]?.bool == true
+        func show(_ items: [JSON]) {
             write(items.map { request.isJSON ? $0.encoded(.terminalSafe) : Array(format(revision: $0).utf8) })
+        }
+        if request.arguments.has("--limit") {
+            try forEachPage(of: url, isText: false, request, &client) { page, items in
+                isCut = page["checkpoint"]?.bool == true
+                show(items)
+            }
+        } else {
+            var items: [JSON] = []
+            defer { show(items) }
+            try client.streamLines(url + "&all" + request.query("after").replacing("?", with: "&")) { line in
+                guard let item = try? JSON(parsing: line) else { return true }
+                if item["checkpoint"] == nil { items.append(item) } else { isCut = true }
+                if items.count == 1_000 { show(exchange(&items, with: [])) }
+                return true
+            }
         }
         if isCut { Terminal.error("mesh: warning: a checkpoint has replaced earlier edits") }
         return .success

@@ -1,4 +1,5 @@
 import Foundation
+import MeshControl
 import MeshCore
 import MeshRuntime
 import SimulationCommands
@@ -35,8 +36,10 @@ enum ChannelSubcommand {
                 run: assign),
             Action(word: "remove", operands: "CHANNEL KEY...", counts: 2...Int.max, run: assign),
             Action(word: "join", operands: "CHANNEL", counts: 1...1, options: ["--open"], run: manage),
+            Action(
+                word: "delete", operands: "CHANNEL", counts: 1...1, options: ["--everywhere", "--force"], run: manage),
         ]
-        + ["leave", "delete", "accept-loss", "checkpoint", "pause", "resume"].map {
+        + ["leave", "accept-loss", "checkpoint", "pause", "resume"].map {
             Action(word: $0, operands: "CHANNEL", counts: 1...1, run: manage)
         }
 
@@ -67,6 +70,8 @@ enum ChannelSubcommand {
                 name: "--creator", value: "NODE", summary: "the closed channel of self, a trusted node id, or a KEY"),
             Option(name: "--key", value: "FOLDER", summary: "add: on any member, sign with the creator's key in there"),
             Option(name: "--open", value: nil, summary: "join: the open channel, although a closed one has its name"),
+            Option(name: "--everywhere", value: nil, summary: "delete: on all nodes, also on those that are down"),
+            Option(name: "--force", value: nil, summary: "delete: although no other node has all of this copy"),
         ],
         details: """
             A channel is a set of CRDTs that several nodes edit concurrently. A node can edit at any time, even
@@ -87,7 +92,7 @@ enum ChannelSubcommand {
               remove FOLDER CHANNEL KEY...                         remove members from it
               join FOLDER CHANNEL                                  become a member, even of an empty channel
               leave FOLDER CHANNEL                                 remove the local copy once it has been handed over
-              delete FOLDER CHANNEL                                remove the local copy at once
+              delete FOLDER CHANNEL                                remove the local copy, or with --everywhere all
               accept-loss FOLDER CHANNEL                           go on without edits that are lost or withdrawn
               checkpoint FOLDER CHANNEL                            on the checkpoint author: erase deleted data now
               pause FOLDER CHANNEL                                 stop syncing until "resume" or a restart
@@ -118,7 +123,7 @@ enum ChannelSubcommand {
             .success: "the operation succeeded",
             .failure: "too few nodes stored the edit in time, but it is applied; "
                 + "there is no such channel, entry or value, or it is erased; status: a channel has a problem; "
-                + "leave: no other member has everything; "
+                + "leave, delete: no other member has everything; "
                 + "leave, delete: the node is not a member; remove: a key is not a member's",
             .usage: "invalid arguments, the node is not running, its role forbids the request, or the request failed",
         ],
@@ -227,13 +232,19 @@ enum ChannelSubcommand {
 
     @Sendable private static func manage(_ request: ChannelRequest, _ client: inout ControlClient) throws -> ExitStatus
     {
+        let isEverywhere: Bool = request.arguments.has("--everywhere")
         let answer =
             switch request.action {
             case "join": try client.request("PUT", request.channel + (request.arguments.has("--open") ? "?open" : ""))
-            case "delete": try client.request("DELETE", request.channel)
+            case "delete" where isEverywhere: try client.request("DELETE", request.channel + "?everywhere")
+            case "delete":
+                try client.request("DELETE", request.channel + (request.arguments.has("--force") ? "?force" : ""))
             case let word: try client.request("POST", request.channel + "?\(word)")
             }
-        guard answer.status != 409 || request.action != "leave" else { return failure(ControlClient.reason(answer)) }
+        let isLastCopy: Bool = (try? JSON(parsing: answer.body))?["reason"]?.string == "last-copy"
+        if isLastCopy || isEverywhere && answer.status == 404 || request.action == "leave" && answer.status == 409 {
+            return failure(ControlClient.reason(answer))
+        }
         guard answer.status == 200 else { throw UsageError(ControlClient.reason(answer)) }
         if request.isJSON { Terminal.writeExactly(answer.body) }
         let json = try JSON(parsing: answer.body)
@@ -244,7 +255,8 @@ enum ChannelSubcommand {
             return failure("this node is not a member of the channel \"\(request.names[0])\", so nothing was removed")
         }
         if let holders = json["remaining"]?.strings, !holders.isEmpty {
-            Terminal.error("mesh: note: copies remain on \(holders.joined(separator: ", "))")
+            let end: String = isEverywhere ? " until those are reached" : ""
+            Terminal.error("mesh: note: copies remain on \(holders.joined(separator: ", "))\(end)")
         }
         if json["member"]?.bool == false {
             Terminal.error("mesh: warning: this node is not a member of the channel \"\(request.names[0])\"")

@@ -1,6 +1,9 @@
 import Foundation
+import MeshControl
 import MeshCore
+import MeshDHT
 import MeshRuntime
+import MeshServices
 import SimulationCommands
 
 /// The HTTP request for which the arguments of `mesh dht` ask.
@@ -11,13 +14,9 @@ struct DHTRequest {
         /// The options that apply to the action.
         var options: [String] {
             switch self {
-            case .put:
-                [
-                    "--file", "--ttl", "--life", "--replicas", "--if-sequence", "--immutable", "--owned", "--timeout",
-                    "--json",
-                ]
-            case .get: ["--stale", "--immutable", "--owned", "--owner", "--timeout", "--json", "--raw"]
-            case .delete: ["--if-sequence", "--owned", "--timeout", "--json"]
+            case .put: DHT.Call.put.options + ["--file", "--life", "--immutable", "--json"]
+            case .get: DHT.Call.get.options + ["--json", "--raw"]
+            case .delete: DHT.Call.delete.options + ["--json"]
             case .watch: ["--immutable", "--owned", "--owner", "--json"]
             case .query: ["--file", "--timeout", "--json"]
             }
@@ -51,11 +50,11 @@ struct DHTRequest {
         var operands = arguments.operands.dropFirst()
         let first = operands.popFirst()
         folder = first ?? ""
-        timeout = try arguments.value("--timeout").map { try Self.duration($0, of: "--timeout") }
+        timeout = try arguments.duration(.timeout).map { .milliseconds($0) }
         file = arguments.value("--file")
         isImmutable = arguments.has("--immutable")
 
-        var parameters = try Self.parameters(arguments)
+        var parameters = try arguments.query(of: Self.parameters)
         var isComplete = first != nil
         if action == .query {
             parameters.append("query=" + ControlClient.encoded(Bytes(operands.popFirst() ?? "stats")))
@@ -69,7 +68,6 @@ struct DHTRequest {
         guard isComplete, operands.isEmpty else { throw usageError }
         if action == .watch { parameters.append("follow") }
         if action == .get, arguments.has("--json") { parameters.append("json") }
-        if let timeout { parameters.append("timeout=\(timeout.nanoseconds / 1_000_000)") }
         if !parameters.isEmpty { path += "?" + parameters.joined(separator: "&") }
     }
 
@@ -101,39 +99,15 @@ struct DHTRequest {
         }
     }
 
-    private static func parameters(_ arguments: Arguments) throws -> [String] {
-        var parameters = ["immutable", "owned", "stale"].filter { arguments.has("--" + $0) }
-        if let owner = arguments.value("--owner") { parameters.append("owner=" + ControlClient.encoded(Bytes(owner))) }
-        for option in ["--ttl", "--life"] {
-            guard let text = arguments.value(option) else { continue }
-            parameters.append("life=\(try duration(text, of: option).nanoseconds / 1_000_000)")
-        }
-        if let text = arguments.value("--replicas") {
-            parameters.append("replicas=\(try OptionValueParser.count(text, of: "--replicas"))")
-        }
-        if let text = arguments.value("--if-sequence") {
-            guard let sequence = UInt64(text) else { throw UsageError("--if-sequence needs a number from 0 up") }
-            parameters.append("sequence=\(sequence)")
-        }
-        return parameters
-    }
-
-    private static func duration(_ text: String, of option: String) throws -> Interval {
-        let interval = try OptionValueParser.interval(text)
-        guard interval >= .milliseconds(1) else { throw UsageError("\(option) must be at least 1ms") }
-        guard option != "--timeout" || interval <= .seconds(600) else {
-            throw UsageError("--timeout must be at most 600s")
-        }
-        return interval
+    private static var parameters: [OperationParameter] {
+        DHT.Call.get.parameters + [.timeToLive, .replicas, .sequence]
+            + [OperationParameter("life", OperationParameter.timeToLive.kind)]
     }
 
     /// Reads the value from its operand, its file or standard input.
     func readBody() throws -> [UInt8] {
         guard action == .put || value != nil || file != nil else { return [] }
-        let body = try file.map { try Files.bytes($0) } ?? StoredValue.value(value)
-        guard body.count <= DistributedHashTable.valueByteLimit else {
-            throw UsageError("the value has \(body.count) bytes, and the DHT stores at most 256 KiB; split it")
-        }
-        return body
+        let limit: Int = DistributedHashTable.valueByteLimit
+        return try file.map { try Files.bytes($0, limit: limit) } ?? StoredValue.value(value, limit: limit)
     }
 }

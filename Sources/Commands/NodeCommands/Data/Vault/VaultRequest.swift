@@ -1,5 +1,8 @@
+import MeshControl
 import MeshCore
 import MeshRuntime
+import MeshServices
+import MeshVault
 import SimulationCommands
 
 /// The operands and options of `mesh vault`, as requests to a node.
@@ -10,18 +13,27 @@ struct VaultRequest {
     }
 
     let arguments: Arguments
-    private let owner: PublicKey?
+    /// The parts of the query that the options stand for.
+    private let options: [String]
 
     init(_ arguments: Arguments) throws {
         self.arguments = arguments
-        owner = try arguments.value("--owner").map(ChannelResolver.key)
+        let others: [OperationParameter] =
+            [OperationParameter("prefix", .word)] + ["names", "overwrite", "all"].map { OperationParameter($0, .flag) }
+        options = try arguments.query(of: Vault.Call.put.parameters + others)
         guard arguments.operands.count < 3 || !arguments.operands[2].isEmpty else {
             throw UsageError("the operand after the folder must not be empty")
         }
-        if ["delete", "watch"].contains(arguments.operands[0]),
-            arguments.has("--prefix") == (arguments.operands.count > 2)
+        let action: String = arguments.operands[0]
+        if ["delete", "watch"].contains(action),
+            ["--prefix", "--all"].count(where: arguments.has) + (arguments.operands.count > 2 ? 1 : 0) != 1
         {
-            throw UsageError("\"mesh vault \(arguments.operands[0])\" needs either NAME or --prefix")
+            throw UsageError(
+                "\"mesh vault \(action)\" needs either NAME or --prefix\(action == "delete" ? ", or --all" : "")")
+        }
+        guard !arguments.has("--all") || !arguments.has("--owner") && !arguments.has("--document") else {
+            throw UsageError(
+                "--all deletes the node's own objects and documents, and takes neither --owner nor --document")
         }
         guard !arguments.has("--document") || !arguments.has("--force") else {
             throw UsageError("--force does not apply to documents")
@@ -46,13 +58,7 @@ struct VaultRequest {
 
     /// Returns a query with some parameters and those that the options stand for.
     func query(_ parameters: [String]) -> String {
-        var all = parameters + ["names", "overwrite", "force"].filter { arguments.has("--\($0)") }
-        if let owner { all.append("owner=\(owner)") }
-        for option in ["space", "prefix"] {
-            if let text = arguments.value("--\(option)") {
-                all.append("\(option)=\(ControlClient.encoded(Bytes(text)))")
-            }
-        }
+        let all: [String] = parameters + options
         return all.isEmpty ? "" : "?" + all.joined(separator: "&")
     }
 
@@ -73,8 +79,8 @@ struct VaultRequest {
         switch (try? JSON(parsing: response.body))?["reason"]?.string.flatMap(VaultError.Reason.init) {
         case .notFound where response.status == 404:
             let takesOwner = ["get", "info", "delete", "read", "append"].contains(arguments.operands[0])
-            var hint = owner == nil && takesOwner ? "; another node's needs --owner" : ""
-            if arguments.operands[0] == "delete", owner == nil {
+            var hint = !arguments.has("--owner") && takesOwner ? "; another node's needs --owner" : ""
+            if arguments.operands[0] == "delete", !arguments.has("--owner") {
                 hint = arguments.has("--document") ? "" : hint + ", and a document needs --document"
             }
             throw NotFound(message: message + hint)

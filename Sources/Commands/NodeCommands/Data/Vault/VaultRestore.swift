@@ -1,3 +1,4 @@
+import MeshControl
 import MeshCore
 import MeshRuntime
 import SimulationCommands
@@ -46,7 +47,7 @@ struct VaultRestore {
         }
     }
 
-    /// Returns `false` if the object is damaged or has expired.
+    /// Returns `false` if the object is damaged.
     private mutating func send(_ index: Int, _ client: inout ControlClient) throws -> Bool {
         guard let oldKey else {
             try client.beginWrite("POST", "/vault" + request.query(["restore"]), backup.part(index))
@@ -56,11 +57,6 @@ struct VaultRestore {
         do { (value, info) = try backup.open(index, with: oldKey) } catch {
             guard error.reason == .corrupt else { throw UsageError(error.description) }
             fail(index, error.description)
-            return false
-        }
-        if let expires = info.expires, expires <= SystemClock.now.wall {
-            let object: JSON = ["name": .bytes(info.name), "result": "expired"]
-            Terminal.print(request.isJSON ? "\(object)" : "\(ChannelSubcommand.line(object["name"]))\texpired")
             return false
         }
         for grant in info.grants { Self.noteGrant("\(grant.role.rawValue) \(grant.key)", of: "\(info.name)") }

@@ -1,4 +1,5 @@
 import Foundation
+import MeshControl
 import MeshCore
 import MeshRuntime
 import SimulationCommands
@@ -30,7 +31,7 @@ extension VaultSubcommand {
         let backup = try parse(bytes, from: path)
         let count = backup.count
         if path != "-", Files.exists(path), !request.arguments.has("--overwrite"),
-            let old = try? VaultBackup(Files.bytes(path, limit: Int(UInt32.max))),
+            let old = try? VaultBackup(Files.bytes(path, limit: backupLimit)),
             case let lostCount = old.count(missingFrom: backup), lostCount > 0
         {
             throw UsageError(
@@ -56,6 +57,14 @@ extension VaultSubcommand {
         return details?["silent"]?.strings.isEmpty == false ? advice : nil
     }
 
+    /// A backup is read whole, and a growing buffer needs up to three times its content.
+    private static var backupLimit: Int {
+        var cap: rlimit = rlimit()
+        let isCapped: Bool = unsafe getrlimit(__rlimit_resource_t(RLIMIT_AS.rawValue), &cap) == 0
+        let memory: UInt64 = min(ProcessInfo.processInfo.physicalMemory, isCapped ? UInt64(cap.rlim_cur) : .max)
+        return Int(min(memory / 6, UInt64(UInt32.max)))
+    }
+
     /// Whether a file is empty or starts like a backup.
     private static func isBackup(_ path: String) -> Bool {
         guard Files.isFolder(path) == false, let file = FileHandle(forReadingAtPath: path) else { return false }
@@ -68,10 +77,10 @@ extension VaultSubcommand {
 
     /// Reads a vault backup, or one owner's objects in the backup of a cluster.
     private static func load(_ path: String, owner: PublicKey) throws -> VaultBackup {
-        guard path != "-" else { return try parse(StoredValue.value(nil), from: path) }
+        guard path != "-" else { return try parse(StoredValue.value(nil, limit: backupLimit), from: path) }
         let owned: VaultBackup?
         do { owned = try VaultBackup(inClusterBackup: path, owner: owner) } catch { throw UsageError("\(error)") }
-        guard let owned else { return try parse(Files.bytes(path, limit: Int(UInt32.max)), from: path) }
+        guard let owned else { return try parse(Files.bytes(path, limit: backupLimit), from: path) }
         guard owned.count > 0 else {
             throw UsageError(
                 "\(path) has no vault object of the key \(owner)",
@@ -91,7 +100,7 @@ extension VaultSubcommand {
             throw UsageError("\(damagedCount) of \(backup.count) objects were not restored")
         }
         guard restore.keptCount > 0 else { return .success }
-        Terminal.error("mesh: the objects marked \"kept\" have other values by now; --overwrite replaces them")
+        Terminal.error("mesh: the objects marked \"kept\" have had other values since; --overwrite replaces them")
         return .failure
     }
 }

@@ -1,3 +1,4 @@
+import MeshControl
 import MeshCore
 import MeshRuntime
 import SimulationCommands
@@ -39,9 +40,11 @@ extension VaultSubcommand {
         return show(try request.send("POST", "/vault" + request.query(["put"]), body, &client), request)
     }
 
-    static func deletePrefix(_ request: VaultRequest, _ client: inout ControlClient) throws -> ExitStatus {
+    static func deleteSeveral(_ request: VaultRequest, _ client: inout ControlClient) throws -> ExitStatus {
         let answer = try request.send("DELETE", "/vault" + request.query([]), [], &client)
-        guard answer["objects"]?.array?.isEmpty == true else { return show(answer, request) }
+        guard answer["objects"]?.array?.isEmpty == true, !request.arguments.has("--all") else {
+            return show(answer, request)
+        }
         throw VaultRequest.NotFound(message: "no object of this owner has that prefix")
     }
 

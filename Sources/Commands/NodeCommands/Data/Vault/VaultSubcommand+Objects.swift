@@ -1,4 +1,5 @@
 import Foundation
+import MeshControl
 import MeshCore
 import MeshRuntime
 import SimulationCommands
@@ -6,21 +7,7 @@ import SimulationCommands
 /// The actions on objects and documents.
 extension VaultSubcommand {
     @Sendable static func put(_ request: VaultRequest, _ client: inout ControlClient) throws -> ExitStatus {
-        var parameters: [String] = []
-        if let text = request.arguments.value("--ttl") {
-            let life: Interval = try OptionValueParser.interval(text)
-            guard life >= .milliseconds(1) else { throw UsageError("--ttl must be at least 1ms") }
-            parameters.append("life=\(life.nanoseconds / 1_000_000)")
-        }
-        let metadata: [(String, JSON)] = try request.arguments.all("--meta").map { text in
-            guard let end = text.firstIndex(of: "=") else {
-                throw UsageError("--meta takes KEY=VALUE, not \"\(text)\"")
-            }
-            return (String(text[..<end]), .text(String(text[end...].dropFirst())))
-        }
-        guard Set(metadata.map(\.0)).count == metadata.count else { throw UsageError("--meta names a key twice") }
-        if !metadata.isEmpty { parameters.append(VaultRequest.parameter(metadata: .object(metadata))) }
-        try request.send("PUT", request.target(parameters), request.value, &client)
+        try request.send("PUT", request.target(), request.value, &client)
         return .success
     }
 
@@ -43,7 +30,7 @@ extension VaultSubcommand {
     }
 
     @Sendable static func delete(_ request: VaultRequest, _ client: inout ControlClient) throws -> ExitStatus {
-        if request.arguments.has("--prefix") { return try deletePrefix(request, &client) }
+        if request.arguments.operands.count == 2 { return try deleteSeveral(request, &client) }
         try request.send("DELETE", request.target(isDocument: request.arguments.has("--document")), [], &client)
         return .success
     }

@@ -1,6 +1,9 @@
 import Foundation
+import MeshControl
 import MeshCore
 import MeshRuntime
+import MeshServices
+import MeshVault
 import SimulationCommands
 
 /// `mesh vault`: stores, reads and shares encrypted values through a running node.
@@ -8,22 +11,16 @@ enum VaultSubcommand {
     private typealias Action = FolderAction<VaultRequest>
 
     private static let actions: [Action] = [
-        Action(
-            word: "put", operands: "NAME [VALUE]", counts: 1...2,
-            options: ["--owner", "--space", "--force", "--ttl", "--meta"], run: put),
-        Action(word: "get", operands: "NAME", counts: 1...1, options: ["--owner", "--raw", "--key"], run: get),
-        Action(
-            word: "delete", operands: "[NAME]", counts: 0...1,
-            options: ["--owner", "--prefix", "--force", "--document"], run: delete),
+        Action(.put, operands: "NAME [VALUE]", counts: 1...2, run: put),
+        Action(.get, operands: "NAME", counts: 1...1, besides: ["--raw", "--key"], run: get),
+        Action(.delete, operands: "[NAME]", counts: 0...1, besides: ["--prefix", "--all", "--document"], run: delete),
         Action(
             word: "put-many", operands: "[NAME VALUE]...", counts: 0...Int.max,
             options: ["--owner", "--space", "--force"], run: putMany),
         Action(word: "get-many", operands: "NAME...", counts: 1...Int.max, options: ["--owner"], run: getMany),
         Action(word: "watch", operands: "[NAME]", counts: 0...1, options: ["--owner", "--prefix"], run: watch),
-        Action(
-            word: "grant", operands: "NAME KEY", counts: 2...2, options: ["--write", "--force", "--document"],
-            run: grant),
-        Action(word: "revoke", operands: "NAME KEY", counts: 2...2, options: ["--force", "--document"], run: revoke),
+        Action(.grant, operands: "NAME KEY", counts: 2...2, besides: ["--write", "--document"], run: grant),
+        Action(.revoke, operands: "NAME KEY", counts: 2...2, besides: ["--document"], run: revoke),
         Action(word: "info", operands: "NAME", counts: 1...1, options: ["--owner"], run: info),
         Action(word: "list", operands: "", counts: 0...0, options: ["--owner", "--prefix", "--space"], run: list),
         Action(word: "stats", operands: "", counts: 0...0, options: ["--owner", "--prefix"], run: stats),
@@ -52,13 +49,14 @@ enum VaultSubcommand {
             Option(
                 name: "--prefix", value: "TEXT",
                 summary: "list, search, stats, watch, delete: the names that begin with TEXT"),
-            Option(name: "--ttl", value: "D", summary: "put: the value's time to live (default: unlimited)"),
+            Option(name: "--ttl", value: "D", summary: "put: the time to live, or none (default: the expiry stays)"),
             Option(
-                name: "--meta", value: "KEY=VALUE", summary: "put: metadata, encrypted like the name",
+                name: "--meta", value: "KEY=VALUE", summary: "put: encrypted metadata, or none (default: it stays)",
                 isRepeatable: true),
+            Option(name: "--all", value: nil, summary: "delete: all objects and documents that the node owns"),
             Option(name: "--write", value: nil, summary: "grant: the key may also write and delete the object"),
             Option(name: "--document", value: nil, summary: "grant, revoke, delete: NAME is a shared document"),
-            Option(name: "--names", value: nil, summary: "search: look only at names, not at values"),
+            Option(name: "--names", value: nil, summary: "search: look only at names, not at values and metadata"),
             Option(
                 name: "--overwrite", value: nil,
                 summary: "restore: replace other values; backup: replace a file with other objects"),
@@ -82,7 +80,7 @@ enum VaultSubcommand {
               info FOLDER NAME                 print its owner, space, size, expiry, metadata and grants
               list FOLDER                      print the node's objects and those shared with it
               stats FOLDER                     print their number and size
-              search FOLDER TEXT               print those whose name or value contains TEXT
+              search FOLDER TEXT               print those whose name, value or metadata contains TEXT
               backup FOLDER FILE               save the node's objects, still encrypted
               restore FOLDER FILE              put back those that have no value; needs the backup's key
               create FOLDER DOCUMENT           create a shared document: a closed channel with encrypted entries
@@ -126,5 +124,15 @@ enum VaultSubcommand {
             Terminal.error("mesh: \(error.message)")
             return .failure
         }
+    }
+}
+
+extension FolderAction where Request == VaultRequest {
+    /// - Parameter others: The options that only the command has.
+    fileprivate init(
+        _ call: Vault.Call, operands: String, counts: ClosedRange<Int>, besides others: [String] = [],
+        run: @escaping @Sendable (VaultRequest, inout ControlClient) throws -> ExitStatus
+    ) {
+        self.init(word: "\(call.word)", operands: operands, counts: counts, options: call.options + others, run: run)
     }
 }

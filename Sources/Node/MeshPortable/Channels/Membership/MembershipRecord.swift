@@ -51,7 +51,11 @@ package struct MembershipRecord: Equatable, Sendable {
 
     /// Creates and signs the record that supersedes another.
     package init(_ state: State, in channel: Bytes, after previous: MembershipRecord?, keys: some MembershipKeys) {
-        let first = previous.map { $0.version + 1 } ?? 0
+        self.init(state, in: channel, from: previous.map { $0.version + 1 } ?? 0, keys: keys)
+    }
+
+    /// Creates and signs a record with at least a version.
+    init(_ state: State, in channel: Bytes, from first: UInt64, keys: some MembershipKeys) {
         self.channel = channel
         version = first + (state.rawValue + 3 - first % 3) % 3
         signature = Bytes(keys.sign(signedBytes))

@@ -19,8 +19,9 @@ extension MembershipTable {
         -> [ChannelEnvelope]
     {
         let old = record(of: name)
+        let first: UInt64 = (old?.version ?? names.deletionVersion(of: name)).map { $0 + 1 } ?? 0
         let new =
-            old.flatMap { $0.state == state ? $0 : nil } ?? MembershipRecord(state, in: name, after: old, keys: keys)
+            old.flatMap { $0.state == state ? $0 : nil } ?? MembershipRecord(state, in: name, from: first, keys: keys)
         if new.supersedes(old) {
             store(new, of: id)
             isSaved = false
@@ -34,7 +35,9 @@ extension MembershipTable {
             receivers = linked.filter { current.contains($0) && (isNew || !before.contains($0)) }
         }
         let sealed: [MembershipRecord] = isNew ? keys.seal(new).map { [$0] } ?? [] : []
+        let digests: [UInt64] = old == nil ? Self.closedDigest(of: name).map { [$0] } ?? [] : []
         return receivers.flatMap { MembershipRecords.envelopes([new], of: id, to: $0) }
+            + linked.flatMap { ChannelNames.envelopes(of: ChannelNames.Announcement(closedDigests: digests), to: $0) }
             + linked.flatMap { MembershipRecords.envelopes(sealed, of: id, to: $0) }
     }
 

@@ -5,7 +5,9 @@ extension MembershipTable {
     mutating func takeReminders(_ list: [MembershipRecord], from peer: NodeID) -> [ChannelEnvelope] {
         var corrections = SortedMap<Bytes, MembershipRecord>()
         for received in list {
-            guard let plain = received.isSealed ? keys.open(received) : received else { continue }
+            guard let plain = received.isSealed ? keys.open(received) : received, names.isCurrent(plain) else {
+                continue
+            }
             let name = plain.channel
             let (own, reminder) = (record(of: name), pending[name])
             // A node that has learned of its leave from an outsider still needs to know the former members.

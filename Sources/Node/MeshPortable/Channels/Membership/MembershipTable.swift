@@ -38,8 +38,11 @@ package struct MembershipTable<Keys: MembershipKeys>: Sendable {
     package var isSaved: Bool = true
     /// Marks change far more often than the rest, so they alone do not cause an early save.
     package var hasUnsavedMarks: Bool = false
-    /// Whether a peer's record has changed its state since the host has reset this.
-    package var hasNewStates: Bool = false
+    /// The channels in which a peer's record has changed its state since the host has emptied this.
+    var newStates: SortedSet<Bytes> = []
+    var names: ChannelNames = ChannelNames()
+    var hasUnsavedNames: Bool = false
+    var claims: [Claim] = []
 
     /// Starts with the stored records.
     package init(of id: NodeID, keys: Keys, records: MembershipRecords = MembershipRecords()) {
@@ -91,7 +94,8 @@ package struct MembershipTable<Keys: MembershipKeys>: Sendable {
     package mutating func greet(_ peer: NodeID) -> [ChannelEnvelope] {
         linked.insert(peer)
         let kept = [records.latest, records.displaced].flatMap { $0[peer]?.values ?? [] }
-        return MembershipRecords.envelopes(kept, of: peer, to: peer) + envelopes(ofOwn: own, to: [peer])
+        return ChannelNames.envelopes(of: greeting, to: peer) + MembershipRecords.envelopes(kept, of: peer, to: peer)
+            + envelopes(ofOwn: own, to: [peer])
     }
 
     /// The last messages of a node that stops, whose latest ones may not have been sent.
@@ -119,6 +123,10 @@ package struct MembershipTable<Keys: MembershipKeys>: Sendable {
 
     /// Handles a message, and returns the answers.
     package mutating func receive(_ content: [UInt8], from peer: NodeID) -> [ChannelEnvelope] {
+        if let announcement = ChannelNames.announcement(in: content) {
+            take(announcement, from: peer)
+            return []
+        }
         var reader = WireReader(Array(content.dropFirst(MembershipRecords.messagePrefix.count)))
         guard let (node, list) = try? MembershipRecord.decode(from: &reader) else { return [] }
         if node == id { return takeReminders(list, from: peer) }
@@ -140,17 +148,18 @@ package struct MembershipTable<Keys: MembershipKeys>: Sendable {
             }
             keep(record, of: peer)
         }
-        return MembershipRecords.envelopes(unreturned, of: peer, to: peer)
+        return announcement(of: list.filter { !names.isCurrent($0) }.map { $0.channel }, to: peer)
+            + MembershipRecords.envelopes(unreturned, of: peer, to: peer)
     }
 
     /// Keeps a record of another node if it is the latest, and returns the one that it replaces.
     @discardableResult
     private mutating func keep(_ new: MembershipRecord, of node: NodeID) -> MembershipRecord? {
         let (old, count) = (record(of: new.channel, by: node), records.latest[node]?.count ?? 0)
-        guard new.supersedes(old), old != nil || count < Self.recordLimit else { return nil }
+        guard new.supersedes(old), names.isCurrent(new), old != nil || count < Self.recordLimit else { return nil }
         store(new, of: node)
         if old?.version == new.version { hasUnsavedMarks = true } else { isSaved = false }
-        if old?.state != new.state { hasNewStates = true }
+        if old?.state != new.state { newStates.insert(new.channel) }
         return old
     }
 

@@ -1,6 +1,7 @@
 package import MeshCore
+package import MeshServices
 
-/// Decides which nodes join an open channel by themselves, so that it has enough copies.
+/// Decides which nodes join an open channel by themselves, so that it has enough copies, spread over the regions.
 ///
 /// All nodes rank the candidates alike, by rendezvous hashing, so they exchange no message about it. A candidate that
 /// is down or of an earlier release does not join, and the next takes its turn. A wrong guess only adds a copy.
@@ -12,8 +13,10 @@ package struct ChannelPlacement: Sendable {
 
     private let copies: Int
     private let cluster: SortedSet<NodeID>
+    private let layout: Regions.Layout
 
-    package init(copies: Int, in cluster: SortedSet<NodeID>) {
+    package init(copies: Int, in cluster: SortedSet<NodeID>, layout: Regions.Layout = Regions.Layout()) {
+        self.layout = layout
         self.copies = copies
         self.cluster = cluster
     }
@@ -27,15 +30,17 @@ package struct ChannelPlacement: Sendable {
         -> Interval?
     {
         let taken: [NodeID] = states.keys.filter { cluster.contains($0) }
-        guard name.count <= Channel.Address.nameLimit, taken.count < copies, cluster.contains(node),
-            !states.contains(node),
-            taken.contains(where: { states[$0] == .stored })
+        guard name.count <= Channel.Address.nameLimit, cluster.contains(node), !states.contains(node),
+            taken.contains(where: { states[$0] == .stored }),
+            // A channel with enough copies gets another only in a region that has too few.
+            layout.spread(taken + [node], node: { $0 }).prefix(copies).contains(node)
         else { return nil }
         let candidates: [NodeID] = cluster.filter { !states.contains($0) }
-        let own: UInt64 = Self.weight(of: node, for: name)
-        let rank: Int = candidates.count { Self.weight(of: $0, for: name) > own }
-        let vacancies: Int = copies - taken.count
-        return min(Self.turn, Self.allTurns / Int64(candidates.count)) * Int64(max(0, rank + 1 - vacancies))
+            .sorted { Self.weight(of: $0, for: name) > Self.weight(of: $1, for: name) }
+        let order: [NodeID] = layout.spread(taken + candidates) { $0 }
+        let place: Int = order.firstIndex(of: node) ?? 0
+        let turns: Int = order.prefix(place + 1).dropFirst(copies).count { !states.contains($0) }
+        return min(Self.turn, Self.allTurns / Int64(candidates.count)) * Int64(turns)
     }
 
     private static func weight(of node: NodeID, for name: Bytes) -> UInt64 {

@@ -16,6 +16,8 @@ package struct ChannelHostPlan: Sendable {
     let bridgeFanout: Int
     /// The number of members up to which the node joins an open channel by itself.
     let copies: Int
+    /// Whether one member may delete an open channel on all; not where members may lie.
+    package var trustsMembers: Bool = true
 
     package init(
         id: NodeID, key: PublicKey?, configured: [NodeID], isStoring: Bool, operationTimeout: Interval,
@@ -48,6 +50,8 @@ struct ChannelHostContext<Platform: ChannelPlatform> {
     let plan: ChannelHostPlan
     var platform: Platform
     var peers: ChannelPeers
+    /// The table's generations, which only the host changes, and which it needs for every message.
+    var names: ChannelNames = ChannelNames()
     /// The requests that have waited for a role, and are admitted again in the next step.
     var readmitted: [Call] = []
     private var surveys: SortedMap<UInt64, Survey> = SortedMap()
@@ -69,7 +73,10 @@ struct ChannelHostContext<Platform: ChannelPlatform> {
         return random.bits(.durableHost, number)
     }
 
-    mutating func send(_ envelopes: [ChannelEnvelope]) { if !envelopes.isEmpty { platform.perform(.send(envelopes)) } }
+    mutating func send(_ envelopes: [ChannelEnvelope]) {
+        guard !envelopes.isEmpty else { return }
+        platform.perform(.send(envelopes.map { names.stamped($0) }))
+    }
 
     mutating func report(_ problem: ChannelProblem, subject: String = "", _ text: String) {
         platform.perform(.report(problem, subject: subject, text))

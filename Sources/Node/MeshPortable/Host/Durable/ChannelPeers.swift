@@ -1,4 +1,5 @@
 package import MeshCore
+package import MeshServices
 
 /// What all channels of a node know about its peers, and the envelopes that they have for them.
 package struct ChannelPeers: Sendable {
@@ -17,6 +18,7 @@ package struct ChannelPeers: Sendable {
         /// All nodes whose keys were revoked.
         package var revoked: [NodeID]?
         package var cluster: SortedSet<NodeID>?
+        package var layout: Regions.Layout?
         /// Whether the node has just found that its log folder was emptied or rolled back.
         package var hasFoundLoss: Bool = false
         /// The nodes that have just asked or answered a question about copies.
@@ -28,6 +30,7 @@ package struct ChannelPeers: Sendable {
     package static var gracePeriod: Interval { ChannelLinks.gracePeriod }
 
     var links: ChannelLinks
+    var layout: Regions.Layout = Regions.Layout()
     /// The guests in the node's room, who sync but never count as holders of data that a node needs or hands over.
     var guests: [Channel.Identity] = []
     /// Whether the node has paused all channels.
@@ -50,6 +53,7 @@ package struct ChannelPeers: Sendable {
     mutating func take(_ news: News, on id: NodeID, key: PublicKey?, at now: Instant) -> Bool {
         for peer in news.greeted { links.answersProbes[peer] = nil }
         for peer in news.contacted { links.contacted.insert(peer) }
+        layout = news.layout ?? layout
         if news.hasFoundLoss { links.hasFoundLoss = true }
         guard
             news.linked != nil || news.revoked != nil || news.isPaused != nil || news.keys != nil || news.guests != nil

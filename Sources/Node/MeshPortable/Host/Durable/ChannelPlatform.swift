@@ -31,6 +31,8 @@ package protocol ChannelPlatform {
     mutating func didUse(_ files: inout Files)
     mutating func loadCopyTargets() throws(Files.Failure) -> ChannelCopyTarget.Table
     mutating func save(_ targets: ChannelCopyTarget.Table) throws(Files.Failure)
+    func loadNames() throws(Files.Failure) -> ChannelNames
+    mutating func save(_ names: ChannelNames) throws(Files.Failure)
 
     /// The records of memberships, which the platform's links change too.
     var memberships: MembershipTable<Keys> { get }
@@ -78,4 +80,16 @@ package struct ChannelUsage: Sendable {
     package var byteCount: Int = 0
 
     package init() {}
+
+    init(of machine: Channel.Node) {
+        (channelCount, entryCount) = (1, machine.entryCount)
+        byteCount = machine.uncompactedBytes + machine.snapshotBytes
+    }
+
+    mutating func add(_ other: ChannelUsage?, times factor: Int) {
+        guard let other else { return }
+        channelCount += other.channelCount * factor
+        entryCount += other.entryCount * factor
+        byteCount += other.byteCount * factor
+    }
 }

@@ -31,6 +31,8 @@ package enum ChannelRequest: Sendable {
     case command(Bytes, Channel.Command)
     /// Is answered with whether the node was a member of the channel before the action.
     case perform(Bytes, Action)
+    /// Deletes a channel on all nodes, and is answered with the members that have yet to confirm that.
+    case deleteEverywhere(Bytes)
     case health(Bytes)
     /// Syncs a channel with one peer or with all, and is answered with the peers that match.
     case sync(Bytes, with: NodeID?)

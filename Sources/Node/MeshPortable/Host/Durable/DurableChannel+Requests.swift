@@ -80,6 +80,7 @@ extension DurableChannel {
 
     mutating func perform(_ action: ChannelRequest.Action, for caller: Platform.Caller, at now: ClockReading) {
         let wasMember = isListed
+        activeTime = now.elapsed
         do throws(Failure) {
             switch action {
             case .pause, .resume:

@@ -35,8 +35,14 @@ extension DurableChannel {
 
         /// Whether no append is in progress.
         var isIdle: Bool { appends.isEmpty && decided.isEmpty }
+    }
 
-        var nextDeadline: Instant? { (timers.map { $0.time } + appends.values.map { $0.deadline }).min() }
+    var nextRunningDeadline: Instant {
+        (running.timers.map { dueTime(of: $0) } + running.appends.values.map { $0.deadline }).min() ?? .distantFuture
+    }
+
+    private func dueTime(of timer: (timer: Channel.Timer, time: Instant)) -> Instant {
+        timer.timer == .round ? rested(timer.time) : timer.time
     }
 
     /// The most appends that are submitted together, which is about as many as fit in one batch.
@@ -64,6 +70,7 @@ extension DurableChannel {
     }
 
     mutating func updatePeers(at now: ClockReading) {
+        activeTime = now.elapsed
         guard failure == nil else { return }
         let audience = audience
         run(maySeal: true, at: now) { $0.update(audience, at: now) }
@@ -76,9 +83,12 @@ extension DurableChannel {
 
     private mutating func fireTimers(at now: ClockReading) {
         // A timer that is set to a past time here fires in the next call.
-        for _ in 0..<running.timers.count(where: { $0.time <= now.elapsed }) {
-            guard let next = running.timers.min(by: { $0.time < $1.time }), next.time <= now.elapsed else { return }
+        for _ in 0..<running.timers.count(where: { dueTime(of: $0) <= now.elapsed }) {
+            guard let next = running.timers.min(by: { dueTime(of: $0) < dueTime(of: $1) }),
+                dueTime(of: next) <= now.elapsed
+            else { return }
             running.timers.removeAll { $0.timer == next.timer }
+            if next.timer == .round { entry.machine.noteRest(of: now.elapsed - next.time) }
             step(maySeal: true, at: now) { $0.fire(next.timer, at: now) }
         }
     }
@@ -179,6 +189,7 @@ extension DurableChannel {
     mutating func commit(at now: ClockReading) throws(FileFailure) {
         guard isLoaded else { return }
         fireTimers(at: now)
+        if !storage.pending.isEmpty { activeTime = now.elapsed }
         try storage.commit()
         if restoreWithdrawnEdits(at: now) { try storage.commit() }
         if running.unsharedSeal?.applies(to: machine) == false { running.unsharedSeal = nil }
@@ -245,6 +256,7 @@ extension DurableChannel {
         var admission: (isAdmitted: Bool, content: Channel.Message?) = (false, nil)
         run(at: now) { admission = $0.admit(message, from: peer, at: now) }
         guard admission.isAdmitted else { return }
+        if admission.content.map({ machine.isEqualDigest($0) }) != true { activeTime = now.elapsed }
         reviewConflict(with: peer, after: admission.content)
         switch admission.content {
         case .checkpoint(let header)?: note(header, from: peer, at: now)

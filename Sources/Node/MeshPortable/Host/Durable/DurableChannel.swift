@@ -23,6 +23,8 @@ package struct DurableChannel<Platform: ChannelPlatform> {
     private(set) var isNew: Bool = true
     package internal(set) var isPaused: Bool = false
     var lastUseTime: Instant
+    /// When the channel last had a request, a change of its peers, or any message but a digest that equals its own.
+    var activeTime: Instant
 
     /// The current failure of the files; the machine takes no input while it lasts.
     var failure: Outage?
@@ -97,7 +99,7 @@ package struct DurableChannel<Platform: ChannelPlatform> {
         let entry = Self.makeEntry(name, in: &context)
         self.entry = entry
         storage = ChannelStore(context.platform.files(of: name), isClosed: entry.closed != nil, on: context.plan.id)
-        (lastUseTime, checkTime) = (now.elapsed, now.elapsed + Self.checkInterval)
+        (lastUseTime, activeTime, checkTime) = (now.elapsed, now.elapsed, now.elapsed + Self.checkInterval)
     }
 
     private static func makeEntry(_ name: Bytes, in context: inout Context) -> ChannelHostMachine.Entry {
@@ -250,7 +252,7 @@ package struct DurableChannel<Platform: ChannelPlatform> {
     mutating func advance(at now: ClockReading) {
         if let failure, failure.retryTime <= now.elapsed { retry(at: now) }
         guard !isRemoved else { return }
-        if checkTime <= now.elapsed {
+        if rested(checkTime) <= now.elapsed {
             checkTime = now.elapsed + Self.checkInterval
             checkFiles(at: now)
             storage.releaseIfIdle()
@@ -268,10 +270,19 @@ package struct DurableChannel<Platform: ChannelPlatform> {
         settle(at: now)
     }
 
+    /// Returns the time of periodic work, which is later the longer the channel has been idle.
+    func rested(_ time: Instant) -> Instant {
+        let idle: Interval = time - activeTime
+        guard idle > Self.checkInterval * 2, phase == .stored, comparisons.isEmpty, raised.isEmpty,
+            storage.files?.hasStaleData != true
+        else { return time }
+        return time + min(idle, entry.machine.restLimit)
+    }
+
     /// The next time at which ``advance(at:)`` must be called.
     func nextDeadline(after now: Instant) -> Instant {
         if let failure { return failure.retryTime }
-        var deadline = min(checkTime, running.nextDeadline ?? checkTime, entry.gate.deadline ?? checkTime)
+        var deadline = min(rested(checkTime), nextRunningDeadline, entry.gate.deadline ?? .distantFuture)
         if !comparisons.isEmpty || !heldRequests.isEmpty || !unadmittedRequests.isEmpty {
             deadline = min(deadline, now + ChannelComparison.pollInterval)
         }

@@ -20,10 +20,15 @@ extension DurableChannelHost {
         }
     }
 
+    mutating func forgetCopyTarget(of name: Bytes) {
+        (copies.targets[name], copies.notices[name], copies.needsReview) = (nil, nil, true)
+    }
+
     mutating func noteNewStates() {
-        guard platform.changeMemberships({ exchange(&$0.hasNewStates, with: false) }) else { return }
+        let names: SortedSet<Bytes> = platform.changeMemberships { exchange(&$0.newStates, with: []) }
+        guard !names.isEmpty else { return }
         copies.needsReview = true
-        vacancies.reviewTime = .zero
+        vacancies.review(names)
     }
 
     /// Updates and saves the number of copies that each channel wants.

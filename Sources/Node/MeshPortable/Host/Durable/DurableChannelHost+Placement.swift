@@ -4,9 +4,18 @@ import MeshCore
 extension DurableChannelHost {
     struct Vacancies: Sendable {
         /// When to look for vacancies next; `nil` until a link, the cluster or a membership changes.
-        var reviewTime: Instant?
+        fileprivate(set) var reviewTime: Instant?
+        /// The channels to look at then, besides the known vacancies; `nil` for all.
+        fileprivate var changed: SortedSet<Bytes>? = []
         /// When this node first saw each vacancy that it may fill.
         fileprivate var since: SortedMap<Bytes, Instant> = SortedMap()
+
+        mutating func reviewAll() { (reviewTime, changed) = (.zero, nil) }
+
+        mutating func review(_ names: SortedSet<Bytes>) {
+            reviewTime = .zero
+            for name in names { changed?.insert(name) }
+        }
     }
 
     /// The most channels that one step joins; each costs a sync of the disk, for which requests have to wait.
@@ -20,10 +29,16 @@ extension DurableChannelHost {
         // The records of further members may be on their way.
         let grace: Interval = peers.links.hasHeardFromPeers(at: now.elapsed) ? .zero : ChannelPeers.gracePeriod
         var joinedCount: Int = 0
-        for (name, delay) in vacantChannels() {
+        for name in earlier.changed.map({ SortedSet(Array($0) + earlier.since.keys) }) ?? offeredChannels {
+            // The others wait for the next step in any case.
+            guard joinedCount < Self.joinLimit else {
+                vacancies.since[name] = earlier.since[name] ?? now.elapsed
+                continue
+            }
+            guard let delay = delay(joining: name) else { continue }
             let since: Instant = earlier.since[name] ?? now.elapsed
             vacancies.since[name] = since
-            guard isAble, joinedCount < Self.joinLimit, since + delay + grace <= now.elapsed else { continue }
+            guard isAble, since + delay + grace <= now.elapsed else { continue }
             if fill(name, at: now) { joinedCount += 1 }
         }
         guard !vacancies.since.isEmpty else { return }
@@ -32,47 +47,43 @@ extension DurableChannelHost {
 
     /// Returns for each of a peer's open channels whether this node has joined it, or may be about to.
     func expects(_ names: [Bytes], from peer: NodeID) -> [Bool] {
-        let vacant: SortedSet<Bytes> = SortedSet(vacantChannels().map { $0.name })
         let table: MembershipTable<Platform.Keys> = platform.memberships
         let mayJoin: Bool = context.plan.copies > 1 && peers.linked.contains(peer)
         return names.map { name in
             if left.contains(name) { return false }
             if hasFiles(name) { return read(name) { $0.isPaused } != true }
             // Until the peer's record arrives, the node cannot tell whether there is a vacancy.
-            return vacant.contains(name) || mayJoin && table.record(of: name, by: peer)?.state != .stored
+            return delay(joining: name) != nil || mayJoin && table.record(of: name, by: peer)?.state != .stored
         }
     }
 
     /// Returns the linked peers that may join one of this node's channels by themselves.
     func candidates(for name: Bytes) -> [NodeID] {
         guard ClosedChannelName(qualified: name) == nil else { return [] }
-        let placement = ChannelPlacement(copies: context.plan.copies, in: peers.links.cluster)
+        let placement = ChannelPlacement(copies: context.plan.copies, in: peers.links.cluster, layout: peers.layout)
         var states: SortedMap<NodeID, MembershipRecord.State> = SortedMap()
         for (node, record) in platform.memberships.records.all(of: name) { states[node] = record.state }
         states[id] = .stored
         return peers.linked.filter { placement.delay(for: $0, joining: name, states: states) != nil }
     }
 
-    /// Returns the channels that this node may join, and can fetch from a linked peer.
-    private func vacantChannels() -> [(name: Bytes, delay: Interval)] {
-        guard context.plan.copies > 1 else { return [] }
-        let table: MembershipTable<Platform.Keys> = platform.memberships
-        let placement = ChannelPlacement(copies: context.plan.copies, in: peers.links.cluster)
-        let offered: [Bytes] = peers.linked.flatMap { peer in
-            (table.records.latest[peer]?.values ?? []).compactMap { record -> Bytes? in
-                let isNew: Bool = !record.isSealed && record.state == .stored && table.record(of: record.channel) == nil
-                return isNew ? record.channel : nil
-            }
-        }
-        return SortedSet(offered).compactMap { name in
-            var states: SortedMap<NodeID, MembershipRecord.State> = SortedMap()
-            for (node, record) in table.records.all(of: name) { states[node] = record.state }
+    private var offeredChannels: SortedSet<Bytes> {
+        let records: MembershipRecords.Table = platform.memberships.records.latest
+        return SortedSet(peers.linked.flatMap { records[$0]?.keys ?? [] })
+    }
+
+    /// Returns `nil` unless this node may join a channel, and can fetch it from a linked peer.
+    private func delay(joining name: Bytes) -> Interval? {
+        guard context.plan.copies > 1, name.count <= Channel.Address.nameLimit else { return nil }
+        var states: SortedMap<NodeID, MembershipRecord.State> = SortedMap()
+        for (node, record) in platform.memberships.records.all(of: name) { states[node] = record.state }
+        let placement = ChannelPlacement(copies: context.plan.copies, in: peers.links.cluster, layout: peers.layout)
+        guard peers.linked.contains(where: { states[$0] == .stored }),
+            let delay = placement.delay(for: id, joining: name, states: states), !left.contains(name), !hasFiles(name),
             // With the open namesake of a closed channel, the node would accept edits that omit the creator.
-            guard let delay = placement.delay(for: id, joining: name, states: states), !left.contains(name),
-                !hasFiles(name), omittedCreator(of: name) == nil
-            else { return nil }
-            return (name, delay)
-        }
+            omittedCreator(of: name) == nil
+        else { return nil }
+        return delay
     }
 
     /// Returns whether the node has joined.

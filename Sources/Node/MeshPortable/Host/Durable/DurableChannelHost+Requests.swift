@@ -29,6 +29,7 @@ extension DurableChannelHost {
             }
             try open(name, rejoins: action == .join, at: now)
             visit(name) { $0.perform(action, for: call.caller, at: now) }
+        case .deleteEverywhere(let name): try deleteEverywhere(name, for: call.caller, at: now)
         case .health(let name):
             try open(name, rejoins: false, at: now)
             return .channels(self[name].map { [$0] } ?? [])
@@ -84,6 +85,7 @@ extension DurableChannelHost {
         }
         guard name.count > Channel.Address.nameLimit else {
             if !isJoin, let error = omittedCreator(of: name) { throw error }
+            if call.request.isAppend, !hasFiles(name) { try checkIsNoOthersClosedChannel(name) }
             // Without the list, a new open channel may have the name of a closed one.
             guard call.request.isAppend, let text = listingFailure?.text else { return true }
             try open(name, rejoins: true, at: now)
@@ -93,6 +95,15 @@ extension DurableChannelHost {
         guard needsRole else { return true }
         try open(name, rejoins: call.request.isAppend || isJoin, at: now)
         return visit(name) { $0.admit(call, at: now) } == true
+    }
+
+    /// Refuses to create an open channel by an edit that may be meant for a closed one, in which this node has no role.
+    private func checkIsNoOthersClosedChannel(_ name: Bytes) throws(Failure) {
+        let table: MembershipTable<Platform.Keys> = platform.memberships
+        guard table.names.hasClosedChannel(named: name), table.records.all(of: name).isEmpty else { return }
+        throw .creatorOmitted(
+            "nothing was written: another node has a closed channel \"\(name)\", which needs --creator and a role; to "
+                + "create an open channel of that name, run \"mesh channel join FOLDER \(name) --open\" first")
     }
 
     func hasFiles(_ name: Bytes) -> Bool { read(name) { $0.hasFiles } == true }

@@ -50,9 +50,10 @@ extension DurableChannelHost: ChannelRouting {
         peers.send(answer, for: question, to: peer)
     }
 
-    private func isGuest(_ peer: NodeID) -> Bool { peers.guests.contains { $0.id == peer } }
+    func isGuest(_ peer: NodeID) -> Bool { peers.guests.contains { $0.id == peer } }
 
-    mutating func receive(_ envelope: ChannelEnvelope, at now: ClockReading) {
+    mutating func receive(_ stamped: ChannelEnvelope, at now: ClockReading) {
+        let (envelope, generation) = ChannelNames.unstamped(stamped)
         if MembershipRelay.isMessage(envelope.content) { return receiveRelayed(envelope) }
         let peer = envelope.peer
         guard let packet = ChannelPacket(content: envelope.content) else {
@@ -62,6 +63,7 @@ extension DurableChannelHost: ChannelRouting {
         }
         let isClosed = packet.channel.count > Channel.Address.nameLimit
         if case .probe = packet { peers.noteProbe(from: peer) }
+        guard isCurrent(packet.channel, generation: generation, of: peer, at: now) else { return }
         // A node could not leave a guest's closed channel, because it takes no guest's word that the data is kept.
         if case .message(let name, _) = packet, isClosed, !isOpen(name), isGuest(peer) { return }
         route(packet, from: peer, at: now)

@@ -35,11 +35,20 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
     private(set) var listingFailure: (text: String, retryTime: Instant)?
     private var due: [Bytes] = []
     private var deadlines: MinHeap<Deadline> = MinHeap()
-    private var usageTime: Instant?
+    /// The usage of each channel and in total, the channels that may have changed it, and when to count those.
+    private var usages: SortedMap<Bytes, ChannelUsage> = SortedMap()
+    private var usage: ChannelUsage = ChannelUsage()
+    private var staleUsage: SortedSet<Bytes> = []
+    private var usageTime: Instant = .zero
     var publication: Publication = Publication()
     var copies: Copies = Copies()
     var vacancies: Vacancies = Vacancies()
     var relay: MembershipRelay
+    var deletions: [Deletion] = []
+    /// The input of the current iteration, and its time.
+    private var input: (news: ChannelPeers.News, calls: [Context.Call], now: ClockReading)?
+    /// The time of the next iteration, unless something happens earlier.
+    package private(set) var nextDeadline: Instant?
 
     /// Traps unless the fields agree with each other between two steps; only simulations call it.
     package func checkInvariants() {
@@ -86,17 +95,39 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
         _modify { yield &lent[0].platform }
     }
 
-    /// Takes all that has happened since the last step, with one commit for each channel.
-    ///
-    /// - Returns: The time of the next step, unless something happens earlier.
-    package mutating func step(
+    /// Takes all that has happened since the last iteration; every phase of ``LoopPhase/order`` must follow.
+    package mutating func beginIteration(
         _ news: ChannelPeers.News, _ requests: [(request: ChannelRequest, caller: Platform.Caller)]
-    ) -> Instant? {
-        let (now, plan) = (platform.now, context.plan)
+    ) {
+        input = (news, requests.map { Context.Call(request: $0.request, caller: $0.caller) }, platform.now)
+    }
+
+    package mutating func perform(_ phase: LoopPhase) {
+        guard let (news, calls, now) = input else { return }
+        switch phase {
+        case .checkLog: checkLogs(news, at: now)
+        case .receive: for envelope in news.envelopes { receive(envelope, at: now) }
+        case .takeRequests: for call in exchange(&context.readmitted, with: []) + calls { handle(call, at: now) }
+        case .commit:
+            while let next = deadlines.first, next.time <= now.elapsed {
+                _ = deadlines.popFirst()
+                guard read(next.name, { $0.scheduledTime }) == next.time else { continue }
+                use(next.name) { $0.scheduledTime = nil }
+            }
+            advance(at: now)
+        case .maintain: maintain(greeting: Array(news.greeted), at: now)
+        // Each channel releases its messages with its own commit.
+        case .checkStanding, .forward, .release: break
+        }
+    }
+
+    /// Brings the channels into line with the node's peers, and with what those remember.
+    private mutating func checkLogs(_ news: ChannelPeers.News, at now: ClockReading) {
         if let listingFailure, listingFailure.retryTime <= now.elapsed { openStoredChannels() }
-        if peers.take(news, on: plan.id, key: plan.key, at: now.elapsed) {
+        if news.layout != nil { vacancies.reviewAll() }
+        if peers.take(news, on: id, key: context.plan.key, at: now.elapsed) {
             if news.cluster != nil || news.revoked != nil { copies.needsReview = true }
-            vacancies.reviewTime = .zero
+            vacancies.reviewAll()
             for name in names { use(name) { $0.updatePeers(at: now) } }
         }
         for name in news.hasFoundLoss ? names : [] {
@@ -105,26 +136,24 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
                 channel.doubtRoster()
             }
         }
+        followDeletions(at: now)
         followReminders(at: now)
         fillVacancies(at: now)
-        for envelope in news.envelopes { receive(envelope, at: now) }
-        for call in exchange(&context.readmitted, with: []) { handle(call, at: now) }
-        for (request, caller) in requests { handle(Context.Call(request: request, caller: caller), at: now) }
-        while let next = deadlines.first, next.time <= now.elapsed {
-            _ = deadlines.popFirst()
-            guard read(next.name, { $0.scheduledTime }) == next.time else { continue }
-            use(next.name) { $0.scheduledTime = nil }
-        }
-        advance(at: now)
+    }
+
+    private mutating func maintain(greeting greeted: [NodeID], at now: ClockReading) {
+        input = nil
+        if !deletions.isEmpty { followDeletions(at: now) }
         updateUsage(at: now)
         let publicationTime = publishProgressIfDue(at: now)
-        advanceRelay(greeting: Array(news.greeted), at: now.elapsed)
+        advanceRelay(greeting: greeted, at: now.elapsed)
         let saveTime = saveMemberships()
         let times: [Instant?] = [
             deadlines.first?.time, listingFailure?.retryTime, saveTime, publicationTime, relay.nextRound,
             context.readmitted.isEmpty ? nil : now.elapsed, vacancies.reviewTime.map { max($0, now.elapsed) },
+            deletions.first?.deadline, staleUsage.isEmpty ? nil : usageTime,
         ]
-        return times.compactMap { $0 }.min()
+        nextDeadline = times.compactMap { $0 }.min()
     }
 
     /// Saves what is left, fails the requests that wait, and closes the files.
@@ -132,6 +161,7 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
         publishProgress(at: platform.now)
         reviewCopyTargets()
         for call in exchange(&context.readmitted, with: []) { context.fail(call.caller, .notRunning) }
+        for deletion in exchange(&deletions, with: []) { context.answer(deletion.caller, .peers(deletion.holders)) }
         for name in names { visit(name) { $0.close() } }
         _ = platform.saveMemberships()
     }
@@ -139,6 +169,7 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
     private mutating func openStoredChannels() {
         guard context.plan.isStoring else { return }
         do throws(FileFailure) {
+            try loadNames()
             for name in try platform.storedNames() where !isOpen(name) && !left.contains(name) {
                 let now = platform.now
                 add(name, at: now)
@@ -186,7 +217,8 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
         if isRemoved {
             left[name] = channels.remove(name)?.storage.membership
             declareIfLeft(name)
-            usageTime = nil
+            staleUsage.insert(name)
+            usageTime = .zero
         }
         return value
     }
@@ -215,7 +247,7 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
     /// - Parameter rejoins: Whether to return to a channel that this node has left, instead of throwing.
     mutating func open(_ name: Bytes, rejoins: Bool, at now: ClockReading) throws(Failure) {
         use(name) { channel in
-            channel.lastUseTime = now.elapsed
+            (channel.lastUseTime, channel.activeTime) = (now.elapsed, now.elapsed)
             channel.entry.markAsUsed()
             if rejoins { channel.isWanted = true }
             channel.retryIfAllowed(at: now)
@@ -275,6 +307,7 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
                 declared = channel.declare()
                 time = Self.schedule(&channel, isCoalescing: isCoalescing, at: now.elapsed)
             }
+            staleUsage.insert(name)
             if declared.isNew { copies.needsReview = true }
             if declared.hasProgress { publication.changed.insert(name) }
             if let time { deadlines.insert(Deadline(time: time, name: name)) }
@@ -300,18 +333,15 @@ package struct DurableChannelHost<Platform: ChannelPlatform> {
         return time
     }
 
-    /// Recomputes the usage at most once per second, because the host steps far more often than monitoring reads.
+    /// Counts at most once per second, because the host steps far more often than monitoring reads.
     private mutating func updateUsage(at now: ClockReading) {
-        guard usageTime.map({ now.elapsed - $0 > .seconds(1) }) ?? true else { return }
-        usageTime = now.elapsed
-        var usage = ChannelUsage()
-        for name in names {
-            visit(name) { channel in
-                guard channel.isListed else { return }
-                usage.channelCount += 1
-                usage.entryCount += channel.machine.entryCount
-                usage.byteCount += channel.machine.uncompactedBytes + channel.machine.snapshotBytes
-            }
+        guard usageTime <= now.elapsed, !staleUsage.isEmpty else { return }
+        usageTime = now.elapsed + .seconds(1)
+        for name in exchange(&staleUsage, with: []) {
+            let new: ChannelUsage? = visit(name) { $0.isListed ? ChannelUsage(of: $0.machine) : nil }.flatMap { $0 }
+            usage.add(usages[name], times: -1)
+            usage.add(new, times: 1)
+            usages[name] = new
         }
         platform.perform(.usage(usage))
     }

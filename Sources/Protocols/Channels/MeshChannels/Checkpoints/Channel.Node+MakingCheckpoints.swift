@@ -8,7 +8,7 @@ extension Channel.Node {
     }
 
     /// Whether a newer checkpoint is about to be installed.
-    private var isCheckpointInProgress: Bool { checkpoints.next.map { $0.stage != .conflicting } ?? false }
+    var isCheckpointInProgress: Bool { checkpoints.next.map { $0.stage != .conflicting } ?? false }
 
     /// Returns the time for a local batch, which tells a checkpoint whether the previous one is from before a restart.
     @inline(__always)

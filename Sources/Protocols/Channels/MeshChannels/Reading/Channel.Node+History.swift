@@ -3,12 +3,14 @@ extension Channel.Node {
     /// The stored batches with their effective times, in an order that is causal and the same on all nodes.
     ///
     /// - Complexity: O(all batches), since the snapshot must be decoded.
-    package var timeline: [(batch: Channel.Batch, time: Channel.Stamp)] {
+    package var timeline: [(batch: Channel.Batch, time: Channel.Stamp)] { timeline(from: compactedBatches) }
+
+    private func timeline(from compacted: [Channel.Batch]) -> [(batch: Channel.Batch, time: Channel.Stamp)] {
         let graph: Channel.CausalGraph = replica.graph
         let uncompacted: [Channel.Batch] = graph.vertices.indices.compactMap {
             isCompacted(graph.vertices[$0]) ? nil : storedBatch($0)
         }
-        let all: [(batch: Channel.Batch, time: Channel.Stamp)] = (compactedBatches + uncompacted).compactMap { batch in
+        let all: [(batch: Channel.Batch, time: Channel.Stamp)] = (compacted + uncompacted).compactMap { batch in
             graph.index(of: batch.hash).map { (batch, graph.vertices[$0].stamp) }
         }
         return all.sorted { $0.batch.orderKey(at: $0.time) < $1.batch.orderKey(at: $1.time) }
@@ -30,7 +32,10 @@ extension Channel.Node {
             start = Channel.TotalOrderKey(stamp: stamp, author: last.author, number: last.sequence, hash: last.batch)
         }
         var (found, pieces): ([Channel.Revision], PastPieces) = ([], PastPieces())
-        for (batch, time) in timeline where found.count < limit {
+        let compacted: [Channel.Batch] = compactedBatches
+        let erasure: Channel.ErasedValues = Channel.ErasedValues(by: compacted)
+        for (batch, time) in timeline(from: compacted) where found.count < limit {
+            let isErased: (UInt32) -> Bool = { batch.isElided($0) || erasure.contains($0, of: batch.author) }
             var key: Channel.TotalOrderKey = batch.orderKey(at: time)
             for operation in batch.operations {
                 defer { key.number += UInt32(operation.change.count) }
@@ -42,7 +47,7 @@ extension Channel.Node {
                     start.map({ $0 < key }) ?? true
                 else { continue }
                 let (keys, change): ([Bytes], Channel.Change<Channel.OperationReference>) = operation.innermost
-                guard let action = batch.action(of: change, number: key.number, pieces) else { continue }
+                guard let action = batch.action(of: change, number: key.number, pieces, isErased) else { continue }
                 found.append(
                     Channel.Revision(
                         id: Channel.EntryID(key), time: time, stream: operation.stream, keys: keys, action: action))
@@ -63,24 +68,26 @@ extension Channel.Node {
 
     /// Returns a copy from which one stream can be read as of an earlier time; see ``content(of:at:)``.
     ///
-    /// - Parameter isRead: Whether the reader sees the register, or else the list, under the keys of some maps.
+    /// - Parameter isRead: Whether the reader sees a CRDT under the keys of some maps.
     package func rewound(
         to time: Instant, for stream: Bytes,
-        reading isRead: (_ keys: [Bytes], _ isRegister: Bool) -> Bool = { _, _ in true }
+        reading isRead: (_ keys: [Bytes], Channel.ErasableType) -> Bool = { _, _ in true }
     ) -> Channel.Node? {
         let end: Channel.Stamp = Channel.Stamp(milliseconds: Channel.Stamp(wall: time).milliseconds, counter: .max)
         var past: Channel.Replica = baseReplica
         guard !past.graph.vertices.contains(where: { $0.stamp > end }) else { return nil }
-        let batches: [Channel.Batch] = timeline.prefix { $0.time <= end }.map { $0.batch }
+        let compacted: [Channel.Batch] = compactedBatches
+        let batches: [Channel.Batch] = timeline(from: compacted).prefix { $0.time <= end }.map { $0.batch }
         for batch in batches { _ = past.add(batch) }
         let pieces: [Bytes] = past.contents[stream]?.pieceStreams(under: [], isRead) ?? []
-        let live: Channel.LiveValues = Channel.LiveValues(of: past)
-        for batch in batches where !batch.elided.isEmpty {
+        let (live, erasure) = (Channel.LiveValues(of: past, hasAllTypes: true), Channel.ErasedValues(by: compacted))
+        for batch in batches {
             guard let branch = past.graph.index(of: batch.hash).map({ past.graph.vertices[$0].branch }) else {
                 continue
             }
-            let isExposed: Bool = batch.elidedNumbers(in: stream, pieces, isRead).contains {
-                !live.isReplaced(Channel.Dot(branch: branch, number: $0))
+            let isErased: (UInt32) -> Bool = { batch.isElided($0) || erasure.contains($0, of: batch.author) }
+            let isExposed: Bool = batch.erasableNumbers(in: stream, pieces, isRead).contains {
+                isErased($0) && !live.isReplaced(Channel.Dot(branch: branch, number: $0))
             }
             if isExposed { return nil }
         }
@@ -108,9 +115,9 @@ private struct PastPieces {
 
 extension Channel.Content {
     /// The streams with the pieces of the long values in the registers that are read.
-    fileprivate func pieceStreams(under path: [Bytes], _ isRead: ([Bytes], Bool) -> Bool) -> [Bytes] {
+    fileprivate func pieceStreams(under path: [Bytes], _ isRead: ([Bytes], Channel.ErasableType) -> Bool) -> [Bytes] {
         var streams: [Bytes] =
-            isRead(path, true) ? register.values.compactMap { KeyValueStore.Manifest($0)?.keyPrefix } : []
+            isRead(path, .register) ? register.values.compactMap { KeyValueStore.Manifest($0)?.keyPrefix } : []
         for (key, inner) in zip(map.keys, map.values) { streams += inner.pieceStreams(under: path + [key], isRead) }
         return streams
     }
@@ -130,29 +137,38 @@ extension Channel.Batch {
         Channel.TotalOrderKey(stamp: time, author: author, number: first, hash: hash)
     }
 
-    fileprivate func elidedNumbers(in stream: Bytes, _ pieces: [Bytes], _ isRead: ([Bytes], Bool) -> Bool) -> [UInt32] {
+    fileprivate func erasableNumbers(
+        in stream: Bytes, _ pieces: [Bytes], _ isRead: ([Bytes], Channel.ErasableType) -> Bool
+    ) -> [UInt32] {
         var (numbers, start): ([UInt32], UInt32) = ([], first)
         for operation in operations {
             let end: UInt32 = start + UInt32(operation.change.count)
+            defer { start = end }
             let (keys, change): ([Bytes], Channel.Change<Channel.OperationReference>) = operation.innermost
-            let isRegister: Bool = if case .write = change { true } else { false }
+            let type: Channel.ErasableType
+            switch change {
+            case .write(let stored?, _) where isElided(start) || Channel.Register.Header.split(stored).0.hasValue:
+                type = .register
+            case .place: type = .list
+            case .type: type = .text
+            case .insert: type = .set
+            case _: continue
+            }
             #if MUTANTS
-            if Mutant.erasureHidesStream.isEnabled, operation.stream == stream {
-                numbers += (start..<end).filter { isElided($0) }
-            }
+            if Mutant.erasureHidesStream.isEnabled, operation.stream == stream { numbers += start..<end }
             #endif
-            if operation.stream == stream ? isRead(keys, isRegister) : pieces.contains(operation.stream) {
-                numbers += (start..<end).filter { isElided($0) }
+            if operation.stream == stream ? isRead(keys, type) : pieces.contains(operation.stream) {
+                numbers += start..<end
             }
-            start = end
         }
         return numbers
     }
 
-    /// Returns `nil` for a change that does nothing.
-    fileprivate func action(of change: Channel.Change<Channel.OperationReference>, number: UInt32, _ pieces: PastPieces)
-        -> Channel.Revision.Action?
-    {
+    /// Returns `nil` for a change that does nothing, and for one of a set or a text of which all is erased.
+    fileprivate func action(
+        of change: Channel.Change<Channel.OperationReference>, number: UInt32, _ pieces: PastPieces,
+        _ isErased: (UInt32) -> Bool
+    ) -> Channel.Revision.Action? {
         #if MUTANTS
         if Mutant.historyShowsHashes.isEnabled, case .write(let value?, _) = change { return .write(value) }
         #endif
@@ -161,17 +177,20 @@ extension Channel.Batch {
         case .write(let stored?, _):
             guard !isElided(number) else { return .write(nil) }
             let (header, value): (Channel.Register.Header, Bytes) = Channel.Register.Header.split(stored)
-            return header.hasValue ? .write(pieces.whole(value)) : header.kind == .deletion ? .clear : nil
+            guard header.hasValue else { return header.kind == .deletion ? .clear : nil }
+            return .write(isErased(number) ? nil : pieces.whole(value))
         case .write(nil, _): return .clear
         case .add(let amount): return .add(amount)
         case .reset: return .reset
-        case .insert(let value, _): return .insert(value)
-        case .remove(let value, _): return .remove(value)
+        case .insert(let value, _): return isErased(number) ? nil : .insert(value)
+        case .remove(let value, _): return isErased(number) ? nil : .remove(value)
         case .append(let value): return .append(pieces.whole(value))
-        case .type(let text, _, _): return .insertText(text)
+        case .type(let text, _, _):
+            let kept: [UInt8] = (0..<text.count).compactMap { isErased(number + UInt32($0)) ? nil : text[$0] }
+            return kept.isEmpty ? nil : .insertText(Bytes(kept))
         case .erase(let spans): return .removeText(byteCount: spans.reduce(0) { $0 &+ $1.count })
         case .place(let elements, _, _):
-            return .insertElements(elements.indices.map { isElided(number + UInt32($0)) ? nil : elements[$0] })
+            return .insertElements(elements.indices.map { isErased(number + UInt32($0)) ? nil : elements[$0] })
         case .drop(let spans): return .removeElements(count: spans.reduce(0) { $0 &+ $1.count })
         }
     }

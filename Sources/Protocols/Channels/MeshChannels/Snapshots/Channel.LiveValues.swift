@@ -9,8 +9,12 @@ extension Channel {
         /// The visible values, in ascending order.
         private var visible: [Span<Dot>] = []
 
+        /// Whether it also has text and the elements of sets, which a batch must keep, but no history shows.
+        private let hasAllTypes: Bool
+
         /// - Complexity: O(contents log contents), not counting log entries.
-        package init(of replica: Replica) {
+        package init(of replica: Replica, hasAllTypes: Bool = false) {
+            self.hasAllTypes = hasAllTypes
             self.frontier = BranchVersionVector(everythingIn: replica.graph)
             add(replica.contents)
             visible.sort { $0.first < $1.first }
@@ -23,6 +27,11 @@ extension Channel {
                     if !run.isErased { visible.append(Span(first: run.first, count: Int(run.count))) }
                 }
                 add(content.map)
+                guard hasAllTypes else { continue }
+                content.text.forEachRun { run in
+                    if !run.isErased { visible.append(Span(first: run.first, count: Int(run.count))) }
+                }
+                for dots in content.set.additions.values { visible += dots.map { Span(first: $0, count: 1) } }
             }
         }
 

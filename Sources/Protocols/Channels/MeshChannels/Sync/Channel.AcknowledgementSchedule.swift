@@ -18,6 +18,10 @@ extension Channel {
 
         mutating func add(byteCount count: Int) { byteCount = min(byteCount, Int.max - count) + count }
 
+        var isIdle: Bool { byteCount == 0 }
+
+        mutating func noteRest(of duration: Interval) { if !isIdle { age = age + duration } }
+
         /// Advances by one round, and returns whether an acknowledgement is due.
         mutating func advance(_ settings: Settings, memberCount: Int, isSmallGroup: Bool) -> Bool {
             let hasPaused = byteCount == previousByteCount

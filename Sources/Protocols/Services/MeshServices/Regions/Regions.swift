@@ -1,7 +1,7 @@
 package import MeshCore
 package import MeshCryptography
 
-/// Spreads the replicas of the DHT and the vault over the regions of the members.
+/// Spreads the replicas of the DHT, the vault and channels over the regions of the members.
 ///
 /// Their quorums tolerate one new replica at a time. So the members take up their regions one by one, and between two
 /// such moves every member confirms that its data is on all its replicas.
@@ -20,17 +20,21 @@ package enum Regions {
             set { regions[node] = newValue.isEmpty ? nil : newValue }
         }
 
-        /// Returns the members in the order in which they become replicas of an id.
-        ///
-        /// The closest of each region come first, then the second closest, and so on. Any prefix is therefore spread
-        /// evenly, and a change of one member replaces at most one node in it.
+        /// Returns the members in the order in which they become replicas of an id, the closest first in each region.
         ///
         /// - Complexity: O(members × log members).
         package func order(_ members: [KeyedNode], for id: Hash256) -> [KeyedNode] {
-            var (counts, rounds): (SortedMap<Bytes, Int>, [[KeyedNode]]) = (SortedMap(), [])
-            for member in members.sorted(by: { id.isCloser($0.id, than: $1.id) }) {
-                var round: Int = regions[member.node].flatMap { counts[$0] } ?? 0
-                if let region = regions[member.node] { counts[region] = round + 1 }
+            spread(members.sorted { id.isCloser($0.id, than: $1.id) }) { $0.node }
+        }
+
+        /// Returns the first member of each region, then the second of each, and so on.
+        ///
+        /// Any prefix is therefore spread evenly, and a change of one member replaces at most one node in it.
+        package func spread<Member>(_ members: [Member], node: (Member) -> NodeID) -> [Member] {
+            var (counts, rounds): (SortedMap<Bytes, Int>, [[Member]]) = (SortedMap(), [])
+            for member in members {
+                var round: Int = regions[node(member)].flatMap { counts[$0] } ?? 0
+                if let region = regions[node(member)] { counts[region] = round + 1 }
                 #if MUTANTS
                 if Mutant.regionsIgnored.isEnabled { round = 0 }
                 #endif

@@ -1,5 +1,6 @@
 import MeshCore
 import MeshCryptography
+import MeshServices
 
 /// Expires values, and finds out whether all members can read those that expire or have metadata.
 extension Vault.Node {
@@ -7,6 +8,7 @@ extension Vault.Node {
     private static var expiryLimit: Int { 1_024 }
 
     mutating func expireValues(_ outbox: inout Effects) {
+        guard !doubts.date else { return }
         for _ in 0..<Self.expiryLimit {
             guard let due = expiring.first(where: { _ in true })?.key, due.rank <= now.nanoseconds,
                 var entry = entries[due.hash]

@@ -1,5 +1,6 @@
 import MeshCore
 import MeshCryptography
+import MeshServices
 
 /// Takes the application's requests through their phases, and serves those that read.
 extension Vault.Node {
@@ -28,7 +29,7 @@ extension Vault.Node {
         {
             refusal = .invalidMetadata
         }
-        if request.expires != nil, request.space == .frozen { refusal = .frozenExpires }
+        if request.expires != nil || request.timeToLive != nil, request.space == .frozen { refusal = .frozenExpires }
         if request.kind == .grant || request.kind == .revoke {
             if request.grant == nil || request.grant?.key == owner { refusal = .needlessGrant }
             if owner != identity.key { refusal = .notOwner }
@@ -112,7 +113,7 @@ extension Vault.Node {
         if job.hasLatestPolicy { return true }
         let isOwner = (request.owner ?? identity.key) == identity.key
         let replacesValue = request.kind == .put || request.kind == .delete
-        return isOwner && replacesValue && job.record?.grants.isEmpty != false
+        return isOwner && replacesValue && !doubts.data && job.record?.grants.isEmpty != false
     }
 
     /// Collects the chunks of the job's value and returns `true`, or else starts another attempt.

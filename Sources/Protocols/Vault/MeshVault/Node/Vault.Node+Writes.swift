@@ -31,7 +31,7 @@ extension Vault.Node {
         if job.request.kind == .grant || job.request.kind == .revoke { return try changePolicy(&job, &outbox) }
         let (request, record) = (job.request, job.record)
         let isOwner = (request.owner ?? identity.key) == identity.key
-        guard let content = job.content, record != nil || isOwner && request.kind != .delete else {
+        guard var content = job.content, record != nil || isOwner && request.kind != .delete else {
             throw .failed(.notFound)
         }
         if let record {
@@ -39,9 +39,11 @@ extension Vault.Node {
             // Only the owner creates an object again; a writer may still have to complete its own deletion.
             if !isOwner, record.grants.isEmpty, request.kind != .delete { throw .failed(.notFound) }
             guard request.kind == .delete || request.space == record.policy.space else { throw .failed(.wrongSpace) }
-            if request.kind == .create, !record.value.isAbsent, !job.hasStored { throw .failed(.exists) }
+            if request.kind == .create, !record.value.isDeleted, !job.hasStored { throw .failed(.exists) }
             if request.kind == .delete, record.value.isDeleted, !job.hasStored { throw .failed(.notFound) }
         }
+        if let life = request.timeToLive { content.expires = Instant(nanoseconds: Int64(job.clock)) + life }
+        if let old = record?.value, old.isExtended, !old.isAbsent { try inherit(from: old, into: &content, &job) }
         let value: Vault.Value
         // A deletion also ends the grants that an unfinished request has left on replicas which did not answer.
         var endsGrants = request.kind == .delete || record?.grants != record?.policy.grants
@@ -61,6 +63,22 @@ extension Vault.Node {
             value = try job.cipher.sign(content, version: version(after: 0, job), under: policy, key: key)
         }
         startStore(Record(value), phase: .store, &job, &outbox)
+    }
+
+    private func inherit(from old: Vault.Value, into content: inout Vault.Content, _ job: inout Job)
+        throws(Interruption)
+    {
+        if job.request.keeps.expiry { content.expires = old.expires }
+        guard job.request.keeps.metadata else { return }
+        do throws(Interruption) {
+            content.header.metadata = try job.cipher.header(of: old).metadata
+            job.result.header = content.header
+            job.result.header?.inline = Bytes()
+            job.result.header?.chunkKey = Bytes()
+        } catch {
+            // A value that nobody can decrypt must remain replaceable.
+            guard case .failed(.corrupt) = error else { throw error }
+        }
     }
 
     private func version(after previous: UInt64, _ job: Job) throws(Interruption) -> UInt64 {

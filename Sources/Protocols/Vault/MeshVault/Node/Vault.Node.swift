@@ -1,6 +1,6 @@
 package import MeshCore
 package import MeshCryptography
-import MeshServices
+package import MeshServices
 
 extension Vault {
     /// One member: a replica of some objects, and the coordinator of its application's requests.
@@ -33,6 +33,7 @@ extension Vault {
         /// Exactly the ids of the ``entries`` whose content will expire, ranked by that time.
         private(set) var expiring: BTreeMap<RankedHash, Bool> = BTreeMap()
         var layout: Regions.Layout = Regions.Layout()
+        private(set) var doubts: HostDoubts = HostDoubts()
         /// The other members that are known to read values of the second format.
         var upgraded: [NodeID] = []
         /// The time of the current step.
@@ -204,9 +205,7 @@ extension Vault {
         }
 
         func makePlacement(of id: Hash256, among members: [KeyedNode], count: Int? = nil) -> Placement {
-            let count: Int = count ?? settings.replicaCount
-            guard !layout.isEmpty else { return Placement(of: id, among: members, count: count) }
-            return Placement(layout.order(members, for: id).prefix(count).map { $0.node })
+            Placement(layout.order(members, for: id).prefix(count ?? settings.replicaCount).map { $0.node })
         }
 
         /// Returns a number that no earlier message of this node had.
@@ -261,6 +260,8 @@ extension Vault {
         }
 
         // MARK: - ServiceMachine
+
+        package mutating func update(_ doubts: HostDoubts) { self.doubts = doubts }
 
         package static func cryptographyRequest(in output: Output) -> Cryptography.Request? {
             if case .cryptography(let request) = output { request } else { nil }

@@ -9,20 +9,6 @@ extension Vault {
         /// Stands for ``nodes`` in replies.
         let digest: UInt64
 
-        /// Chooses among all members.
-        ///
-        /// - Complexity: O(members × count).
-        init(of id: Hash256, among members: [KeyedNode], count: Int) {
-            var closest: [KeyedNode] = []
-            for member in members {
-                let index = closest.firstIndex { id.isCloser(member.id, than: $0.id) } ?? closest.count
-                guard index < count else { continue }
-                closest.insert(member, at: index)
-                if closest.count > count { closest.removeLast() }
-            }
-            self.init(closest.map { $0.node })
-        }
-
         init(_ nodes: [NodeID]) { (self.nodes, digest) = (nodes, Self.digest(of: nodes)) }
 
         /// Returns the most replicas that any possible object has among some nodes.
