@@ -3,11 +3,11 @@ import MeshCore
 
 /// The answers to `channel.history` and `channel.at`.
 extension Channel.Node {
-    func past(for call: Tab.Call) throws(Tab.Failure) -> CBOR {
+    func past(for call: Tab.Call, at now: Instant) throws(Tab.Failure) -> CBOR {
         let arguments: CBOR = call.arguments
         guard call.method == "channel.history" else {
             let time: Instant = .zero + .milliseconds(min(max(try arguments["time"].integer(), 0), .max / 1_000_000))
-            return content(of: try arguments["stream"].string(), at: time).map { CBOR(content: $0) } ?? .null
+            return content(of: try arguments["stream"].string(), at: time, now: now).map { CBOR(content: $0) } ?? .null
         }
         let cursor: Bytes? = try arguments["after"].optionalString()
         let last: Channel.EntryID? = cursor.flatMap { Channel.EntryID(String(decoding: $0.slice, as: UTF8.self)) }
@@ -24,7 +24,7 @@ extension CBOR {
         let action: Channel.Revision.Action = revision.action
         self = .object([
             .field("id", .text(Bytes(revision.id.description))), .field("author", CBOR(revision.id.author)),
-            .field("time", .time(revision.time.milliseconds)), .field("stream", .bytes(revision.stream)),
+            .field("time", .time(revision.date.milliseconds)), .field("stream", .bytes(revision.stream)),
             .field("keys", .strings(revision.keys)), .field("type", .word(action.words.type)),
             .field("operation", .word(action.words.operation)),
             .field("values", .list(action.values.map { CBOR(optional: $0) })),

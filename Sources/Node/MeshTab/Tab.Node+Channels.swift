@@ -23,7 +23,7 @@ extension Tab.Node {
             guard Services.isWhole, let node = channels[name] else {
                 throw Tab.Failure("unsupported", "this build has no history; import the whole one")
             }
-            return items.append(.done(call.id, try node.past(for: call)))
+            return items.append(.done(call.id, try node.past(for: call, at: now)))
         case "channel.conflicts": return items.append(.done(call.id, .list(conflicts(in: name))))
         case "channel.edit": return try edit(name, call)
         case "channel.assign": return try assignRole(in: name, call)

@@ -105,7 +105,7 @@ extension Tab {
                 added.append(
                     .object([
                         .field("id", .text(Bytes(entry.id.description))), .field("author", CBOR(entry.author)),
-                        .field("time", .time(entry.time.milliseconds)),
+                        .field("time", .time(entry.date.milliseconds)),
                         .field("value", .bytes(node.reassembled(entry).value)),
                     ]))
             }

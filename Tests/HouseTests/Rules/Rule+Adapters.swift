@@ -2,7 +2,6 @@ extension Rule {
     private static let runtime: [String] = ["MeshIO", "MeshRuntime", "MeshControl"].map { "Sources/Node/\($0)/" }
 
     /// The marks of a decision: waiting in a task, a timing threshold, a majority, and a value that steps in time.
-    ///
     static let noDecisionsInRuntime = Rule(
         "no decisions in the runtime",
         in: Scope { file in

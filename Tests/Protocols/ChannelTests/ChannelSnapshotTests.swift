@@ -123,6 +123,26 @@ struct ChannelSnapshotTests {
         #expect(cluster.nodes[0].content(of: "s", at: time) == nil)
     }
 
+    @Test("An edit by a clock that is far ahead dates no later one, and hides none from a read of the past")
+    func fastClock() throws {
+        var cluster = ChannelCluster(2, seed: 1, settings: Self.settings)
+        cluster.append([Channel.EditRequest("s", .append("first"))], at: 0)
+        cluster.run(for: .seconds(1))
+        let month = Interval.seconds(30 * 86_400)
+        var replica = Channel.Replica()
+        for (batch, _) in cluster.nodes[0].timeline { _ = replica.add(batch) }
+        var batch = try #require(
+            replica.batch([Channel.EditRequest("s", .append("fast"))], by: NodeID(2), time: .init(wall: .zero + month)))
+        batch.signature = Bytes("2 signs \(batch.hash)")
+        cluster.deliver(.push([Channel.SyncItem(batch)]), from: 1, to: 0)
+        cluster.append([Channel.EditRequest("s", .append("later"))], at: 0)
+        let (node, now) = (cluster.nodes[0], Instant.zero + .seconds(100))
+        let dates = try #require(node.history()).map { $0.date.milliseconds < 100_000 }
+        #expect(
+            dates == [true, false, true] && node.content(of: "s")?.log.entries.last?.date == node.history()?.last?.date)
+        #expect(node.content(of: "s", at: now, now: now)?.log.entries.map(\.value) == ["first", "fast", "later"])
+    }
+
     @Test("A snapshot that omits a live value is rejected")
     func missingLiveValue() throws {
         var cluster = Self.wiped()

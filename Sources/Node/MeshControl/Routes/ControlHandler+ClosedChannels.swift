@@ -106,6 +106,7 @@ extension ControlHandler {
         }
         guard !isOpen else { return }
         do { _ = try await channel.health } catch { if case .creatorOmitted = error { throw error } }
+        try channel.checkIsNoOthersClosedChannel()
     }
 
     private static func publicKey(_ text: String?, of subject: String) throws -> PublicKey {

@@ -80,5 +80,7 @@ package final class MembershipExchange: Sendable {
     }
 
     /// Ends the problem of lost channels once the recovery of each has begun.
+    package func isOnlyClosedChannel(_ name: Bytes) -> Bool { withTable { $0.isOnlyClosedChannel(name) } }
+
     func reviewLoss() { withTable { if !$0.hasLoss { problems.clear(.channelDamaged) } } }
 }

@@ -7,7 +7,7 @@ package final class NodeStanding: Sendable {
     private struct State {
         var identity: Identity?
         var clocks: ClockComparison = ClockComparison()
-        /// `false` for a transport that compares no clocks, and once a peer of such a build was linked.
+        /// `false` for a transport that compares no clocks.
         var needsComparison: Bool = false
         var hasLostData: Bool = false
         var writeRefusal: String?
@@ -37,7 +37,8 @@ package final class NodeStanding: Sendable {
         let now: ClockReading = SystemClock.now
         return state.withLock { state in
             HostDoubts(
-                date: !isAlone && state.needsComparison && !state.clocks.verdict(at: now).isCompared,
+                date: state.needsComparison
+                    && !state.clocks.verdict(at: now).confirmsDate(isAlone: isAlone, at: now.elapsed),
                 data: !isAlone && state.hasLostData)
         }
     }
@@ -74,11 +75,9 @@ package final class NodeStanding: Sendable {
 
     /// - Parameter wall: `nil` from a build that compares no clocks.
     func noteClock(_ wall: Instant?, of peer: NodeID, since start: Instant) {
+        guard let wall else { return }
         let now: ClockReading = SystemClock.now
-        state.withLock { state in
-            guard let wall else { return state.needsComparison = false }
-            state.clocks.note(wall, of: peer, since: start, at: now)
-        }
+        state.withLock { $0.clocks.note(wall, of: peer, since: start, at: now) }
     }
 
     func noteClosedLink(with peer: NodeID) {

@@ -125,6 +125,13 @@ struct DivergenceGuard: Sendable {
             exchange.history.divergedFrom = rival.id
             hasChanged = true
         }
+        // The other side has the majority, although it may have no leader.
+        let others: [NodeID] = status.configuration.voters.filter { foreign.contains($0) }
+        if exchange.hasWitnessedLoss, exchange.history.divergedFrom == nil,
+            others.count * 2 > status.configuration.voters.count
+        {
+            (exchange.history.divergedFrom, hasChanged) = (others[0], true)
+        }
         if comparing || hasChanged {
             var summary = LogSummary(log, commitIndex: status.commitIndex)
             summary.clusterID = exchange.history.clusterID

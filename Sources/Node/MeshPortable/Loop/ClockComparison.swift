@@ -15,6 +15,13 @@ package struct ClockComparison: Sendable {
         package var error: Interval?
         /// Whether any other clock is known.
         package var isCompared: Bool = false
+        /// When the node's clock has last jumped, on the monotonic one.
+        fileprivate var jumpTime: Instant?
+
+        /// Whether data may be erased for its age; a node without peers gives a jump an hour to be undone.
+        package func confirmsDate(isAlone: Bool, at now: Instant) -> Bool {
+            isCompared || isAlone && jumpTime.map { now - $0 > .seconds(3_600) } != false
+        }
 
         package init() {}
     }
@@ -30,6 +37,7 @@ package struct ClockComparison: Sendable {
     private var ownOffset: Interval?
     /// The node's own clock before the jump, which counts as one more until all of those are heard.
     private var formerOffset: Interval = .zero
+    private var jumpTime: Instant?
     private var cached: Verdict?
 
     package init() {}
@@ -65,13 +73,13 @@ package struct ClockComparison: Sendable {
         if let cached, Self.isSmall(change, Self.resolution / 10) { return cached }
         if !Self.isSmall(change, Self.tolerance) {
             if outdated.isEmpty { formerOffset = offset - change }
-            outdated = SortedSet(offsets.keys)
+            (outdated, jumpTime) = (SortedSet(offsets.keys), now.elapsed)
         }
         let own: [Interval] = outdated.isEmpty ? [.zero] : [.zero, formerOffset - offset]
         let leads: [Interval] = (offsets.values.map { Self.distance(from: offset, to: $0) } + own).sorted()
         let (low, high): (Interval, Interval) = (leads[(leads.count - 1) / 2], leads[leads.count / 2])
         var verdict: Verdict = Verdict()
-        verdict.isCompared = !offsets.isEmpty
+        (verdict.isCompared, verdict.jumpTime) = (!offsets.isEmpty, jumpTime)
         if !Self.isSmall(low, Self.resolution) { verdict.cautiousCorrection = low }
         let nearest: Interval = min(max(.zero, low), high)
         if !Self.isSmall(nearest, Self.resolution) { verdict.correction = nearest }

@@ -18,7 +18,7 @@ protocol SavedRecord: WireCodable, Sendable {
     /// Returns the copies in a log.
     static func copies(in stable: Machine.Stable) -> [Self]
     /// Merges the copies of one record; `nil` if nothing remains of it.
-    static func latest(of copies: [Self], at now: Instant) -> Self?
+    static func latest(of copies: [Self]) -> Self?
 
     func listed(at now: Instant) -> ListedCopy
     func isAuthentic(_ perform: (Cryptography.Operation) -> Result<Bytes, Cryptography.Failure>) -> Bool
@@ -41,6 +41,9 @@ extension DHT.Record: SavedRecord {
         return records
     }
 
+    /// No clock decides that a value is left out; the restored nodes let it expire.
+    static func latest(of copies: [DHT.Record]) -> DHT.Record? { latest(of: copies, at: .zero) }
+
     func listed(at now: Instant) -> ListedCopy {
         ListedCopy(
             id: key.location, version: Hash256(hashing: signature.storage + [value == nil ? 0 : 1]),
@@ -60,8 +63,6 @@ extension Vault.Object: SavedRecord {
     static func copies(of ids: [Hash256]?, in machine: Vault.Node) -> [Vault.Object] { machine.copies(of: ids) }
 
     static func copies(in stable: Vault.Stable) -> [Vault.Object] { stable.objects.values }
-
-    static func latest(of copies: [Vault.Object], at now: Instant) -> Vault.Object? { latest(of: copies) }
 
     func listed(at now: Instant) -> ListedCopy {
         ListedCopy(
@@ -133,7 +134,7 @@ extension SavedRecord {
                 let isAuthentic = copies?.allSatisfy { $0.isAuthentic(provider.perform) } == true
                 collector.receive(isAuthentic ? copies?.map { ($0.listed(at: now), $0) } : nil)
             case .save(let copies):
-                if let item = latest(of: copies, at: now)?.item(at: now, &missing) { try await sink(item) }
+                if let item = latest(of: copies)?.item(at: now, &missing) { try await sink(item) }
             }
         }
         for item in missing.items { try await sink(item) }
@@ -168,11 +169,10 @@ extension SavedRecord {
             let text: String = "each of \(source.memberCount) nodes stores only a part of \(log.title)"
             try await sink(.gap("\(text): the rest is missing"))
         }
-        // No other clock can confirm that a value has expired.
-        let now = Instant.zero
+        let now = SystemClock.now.wall
         var missing = DHT.MissingValues()
         for copy in copies(in: stable) {
-            if let item = latest(of: [copy], at: now)?.item(at: now, &missing) { try await sink(item) }
+            if let item = latest(of: [copy])?.item(at: now, &missing) { try await sink(item) }
         }
         for item in missing.items { try await sink(item) }
     }

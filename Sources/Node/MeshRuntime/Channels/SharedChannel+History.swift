@@ -21,6 +21,6 @@ extension SharedChannel {
 extension SharedStream {
     /// Returns the stream's CRDTs as of an earlier time; `nil` if a value that was visible then has been erased.
     public func content(at time: Instant) async throws(MeshError) -> Channel.Content? {
-        try await channel.inspect { $0 }.content(of: name, at: time)
+        try await channel.inspect { $0 }.content(of: name, at: time, now: channel.host.configuration.standing.now.wall)
     }
 }

@@ -46,6 +46,11 @@ extension SharedChannel {
         return remaining
     }
 
+    /// Throws if joining would create an open channel with the name of another node's closed one.
+    package func checkIsNoOthersClosedChannel() throws(MeshError) {
+        if host.memberships.isOnlyClosedChannel(name) { throw .closedElsewhere(name) }
+    }
+
     /// The other nodes that have reported data in the channel.
     package var otherHolders: [NodeID] {
         host.memberships.marks(in: name).keys.sorted().filter { $0 != host.configuration.node.id }

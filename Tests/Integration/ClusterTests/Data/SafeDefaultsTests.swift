@@ -42,12 +42,39 @@ struct SafeDefaultsTests {
         try run("channel delete a absent --everywhere", status: 1)
     }
 
+    @Test("A creator that has forgotten a deletion follows it", arguments: [false, true])
+    func forgottenDeletion(isRolledBack: Bool) throws {
+        func create(_ name: String, with value: String) throws {
+            try run("channel create a \(name)")
+            try run("channel add a \(name) writer b c")
+            try run("channel append a \(name) log \(value) --creator self")
+            try run("sync a")
+        }
+        for name in ["gone", "reused"] { try create(name, with: "old") }
+        try nodes.copy("a", to: "earlier")
+        for name in ["gone", "reused"] { try run("channel delete a \(name) --everywhere --creator self") }
+        try create("reused", with: "new")
+        _ = nodes.stop("a")
+        try FileManager.default.removeItem(atPath: nodes.path("a/log"))
+        if isRolledBack {
+            try FileManager.default.moveItem(atPath: nodes.path("earlier/log"), toPath: nodes.path("a/log"))
+        }
+        try nodes.start("a")
+        func read(_ name: String) throws -> String {
+            try nodes.mesh("channel", "read", "a", name, "log", "--creator", "self").output
+        }
+        #expect(try nodes.eventually { try read("reused") == "new\n" })
+        try run("sync a")
+        #expect(try read("gone").isEmpty)
+    }
+
     @Test("The last copy of a channel needs --force, and a forgotten --creator publishes nothing")
     func closedChannel() throws {
         for line in ["channel create a plans", "channel append a plans log secret --creator self", "sync a"] {
             try run(line)
         }
         #expect(try run("channel append c plans log secret", status: 2).contains("--creator"))
+        #expect(try run("channel join c plans", status: 2).contains("--creator"))
         #expect(try run("channel delete a plans --creator self", status: 1).contains("--force"))
         #expect(try run("channel read a plans log --creator self") == "secret\n")
         try run("channel delete a plans --creator self --force")
@@ -89,6 +116,7 @@ struct SafeDefaultsTests {
         try run("vault put a token three --ttl none --meta none")
         #expect(try extras().isEmpty)
         try run("vault put a token four --ttl 1ms")
+        #expect(try nodes.eventually { try nodes.mesh("vault", "get", "a", "token").status == 1 })
         #expect(try run("vault restore a saved").contains("expired"))
         try run("vault get a token", status: 1)
     }

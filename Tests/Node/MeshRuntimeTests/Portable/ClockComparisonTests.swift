@@ -49,6 +49,15 @@ struct ClockComparisonTests {
         #expect(clocks.verdict(at: reading(.zero - hour)).error == .zero - hour)
     }
 
+    @Test("Nothing is erased before a peer has answered, nor on a single node just after a jump")
+    func erasure() {
+        var clocks = comparison(own: .zero, [])
+        #expect(!clocks.verdict(at: reading(.zero)).confirmsDate(isAlone: false, at: .zero))
+        #expect(clocks.verdict(at: reading(.zero)).confirmsDate(isAlone: true, at: .zero))
+        #expect(!clocks.verdict(at: reading(hour)).confirmsDate(isAlone: true, at: .zero))
+        #expect(clocks.verdict(at: reading(hour)).confirmsDate(isAlone: true, at: .zero + hour * 2))
+    }
+
     @Test("A late answer is no wrong clock, and a wrong one is forgotten with its link")
     func delays() {
         var clocks = comparison(own: .zero, [])

@@ -21,6 +21,6 @@ struct LastCopyTests {
         try group.start(0)
         _ = group.run { _ in false }
         #expect(group.commands(of: 0) == ["old", "new"])
-        #expect(group.notices[0].contains { if case .diverged = $0 { true } else { false } }, "\(group.notices)")
+        #expect(group.notices[0].contains { if case .diverged = $0 { true } else { false } })
     }
 }

@@ -83,6 +83,9 @@ struct VaultRequest {
             if arguments.operands[0] == "delete", !arguments.has("--owner") {
                 hint = arguments.has("--document") ? "" : hint + ", and a document needs --document"
             }
+            if ["grant", "revoke"].contains(arguments.operands[0]), !arguments.has("--document") {
+                hint = "; a document needs --document"
+            }
             throw NotFound(message: message + hint)
         case .unconfirmed:
             let isDocument =

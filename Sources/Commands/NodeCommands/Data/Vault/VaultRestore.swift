@@ -82,8 +82,8 @@ struct VaultRestore {
             guard result == "restored" else { continue }
             if name.hasPrefix("document/") {
                 Terminal.error(
-                    "mesh: note: \(name) has only the keys of a document; its entries are in no vault backup"
-                        + (oldKey == nil ? ", but on its members" : ", and cannot move to another owner"))
+                    "mesh: note: \(name) has only the keys of a document; this command restores no entries"
+                        + (oldKey == nil ? ", unlike \"mesh restore\"" : ", which cannot move to another owner"))
             }
             for grant in object["missingGrants"]?.array ?? [] {
                 Self.noteGrant(

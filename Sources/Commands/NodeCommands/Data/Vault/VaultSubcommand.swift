@@ -51,7 +51,8 @@ enum VaultSubcommand {
                 summary: "list, search, stats, watch, delete: the names that begin with TEXT"),
             Option(name: "--ttl", value: "D", summary: "put: the time to live, or none (default: the expiry stays)"),
             Option(
-                name: "--meta", value: "KEY=VALUE", summary: "put: encrypted metadata, or none (default: it stays)",
+                name: "--meta", value: "KEY=VALUE",
+                summary: "put: metadata, as secret as the name, or none (default: it stays)",
                 isRepeatable: true),
             Option(name: "--all", value: nil, summary: "delete: all objects and documents that the node owns"),
             Option(name: "--write", value: nil, summary: "grant: the key may also write and delete the object"),

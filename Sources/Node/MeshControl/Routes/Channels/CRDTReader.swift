@@ -45,7 +45,9 @@ struct CRDTReader: Sendable {
     /// Makes the reader see the past, if the request has a time.
     mutating func rewind() async throws {
         guard let time else { return }
-        past = try await stream.channel.inspect { $0 }.rewound(to: time, for: stream.name) { [path] keys, type in
+        let now: Instant = stream.channel.host.configuration.standing.now.wall
+        past = try await stream.channel.inspect { $0 }.rewound(to: time, for: stream.name, now: now) {
+            [path] keys, type in
             guard path.kind != .map else { return keys.count > path.keys.count && keys.starts(with: path.keys) }
             let kinds: [Channel.ErasableType: CRDTPath.Kind] = [
                 .register: .register, .list: .list, .text: .text, .set: .set,

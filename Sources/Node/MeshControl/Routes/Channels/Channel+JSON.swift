@@ -42,7 +42,7 @@ extension Channel.Presence {
 extension Channel.Log.Entry {
     func json(authorKey: JSON) -> JSON {
         [
-            "author": .node(author), "time": .number(time.milliseconds), "text": .bytes(value),
+            "author": .node(author), "time": .number(date.milliseconds), "text": .bytes(value),
             "id": .text(id.description), "sequence": .number(UInt64(id.sequence)),
             "clock": ["time": .number(time.milliseconds), "counter": .number(UInt64(time.counter))],
             "authorKey": authorKey,
@@ -53,7 +53,7 @@ extension Channel.Log.Entry {
 extension Channel.Revision {
     var json: JSON {
         var json: JSON = [
-            "id": .text(id.description), "author": .node(id.author), "time": .number(time.milliseconds),
+            "id": .text(id.description), "author": .node(id.author), "time": .number(date.milliseconds),
             "stream": .bytes(stream), "keys": .list(keys.map { .bytes($0) }), "type": .text("\(action.words.type)"),
             "operation": .text("\(action.words.operation)"),
         ]

@@ -38,6 +38,12 @@ package struct ChannelNames: Sendable {
         generations[name].map { ($0 << Self.versionBits) / 3 * 3 + MembershipRecord.State.left.rawValue }
     }
 
+    /// The generation in which a record was made, if that is later than this node knows.
+    func laterGeneration(of record: MembershipRecord) -> UInt64? {
+        let generation: UInt64 = record.version >> Self.versionBits
+        return generation > self[record.channel] && generation < Self.generationLimit ? generation : nil
+    }
+
     func isCurrent(_ record: MembershipRecord) -> Bool {
         deletionVersion(of: record.channel).map { record.version > $0 } ?? true
     }

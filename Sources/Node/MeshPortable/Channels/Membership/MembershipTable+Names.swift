@@ -2,7 +2,7 @@ import MeshCore
 
 /// Exchanging ``ChannelNames``, on the way that the records take, so that a deletion never arrives after them.
 extension MembershipTable {
-    /// A peer's word on the generation of a name, which the host has yet to judge.
+    /// A peer's word on the generation of a name, or this node's own, which the host has yet to judge.
     struct Claim: Sendable {
         let name: Bytes
         let generation: UInt64
@@ -23,11 +23,20 @@ extension MembershipTable {
         ClosedChannelName(qualified: name).map { ChannelNames.digest(of: $0.shortName) }
     }
 
+    /// Whether a peer has a closed channel of a short name, and no node is known to have an open one.
+    package func isOnlyClosedChannel(_ name: Bytes) -> Bool {
+        names.hasClosedChannel(named: name) && records.all(of: name).isEmpty
+    }
+
     mutating func take(_ announcement: ChannelNames.Announcement, from peer: NodeID) {
-        for (name, generation) in announcement.generations where claims.count < Self.claimLimit {
-            claims.append(Claim(name: name, generation: generation, peer: peer))
+        for (name, generation) in announcement.generations {
+            note(Claim(name: name, generation: generation, peer: peer))
         }
         if names.note(closedDigests: announcement.closedDigests) { hasUnsavedNames = true }
+    }
+
+    mutating func note(_ claim: Claim) {
+        if claims.count < Self.claimLimit { claims.append(claim) }
     }
 
     func announcement(of deleted: [Bytes], to peer: NodeID) -> [ChannelEnvelope] {
@@ -61,8 +70,14 @@ extension MembershipTable {
             records.displaced[node]?[name] = nil
         }
         if pending[name].map({ !names.isCurrent($0.record) }) == true { pending[name] = nil }
-        returned[name] = nil
-        rolledBack.remove(name)
+        for (peer, list) in returned[name] ?? SortedMap() {
+            let current: [MembershipRecord] = list.filter { names.isCurrent($0) }
+            returned[name]?[peer] = current.isEmpty ? nil : current
+        }
+        if returned[name]?.isEmpty != false {
+            returned[name] = nil
+            rolledBack.remove(name)
+        }
         unsent.remove(name)
     }
 }

@@ -9,6 +9,10 @@ extension MembershipTable {
                 continue
             }
             let name = plain.channel
+            // Its own signature tells the node of a deletion that it has forgotten, and may take from no peer.
+            if let generation = names.laterGeneration(of: plain), plain.isSigned(by: keys) {
+                note(Claim(name: name, generation: generation, peer: id))
+            }
             let (own, reminder) = (record(of: name), pending[name])
             // A node that has learned of its leave from an outsider still needs to know the former members.
             let namesMember =
@@ -52,7 +56,11 @@ extension MembershipTable {
     func hasDoubts(about name: Bytes) -> Bool { pending[name]?.peer != nil || returned.contains(name) }
 
     /// The reminders that are not resolved yet, last name first, in which order they are cheapest to resolve.
-    package var reminders: [Reminder] { pending.values.reversed() }
+    ///
+    /// One from after a deletion waits until the host has followed that.
+    package var reminders: [Reminder] {
+        pending.values.reversed().filter { $0.peer == nil || names.laterGeneration(of: $0.record) == nil }
+    }
 
     /// Whether this node has since made a later record than a reminder's.
     package func isOutdated(_ reminder: Reminder) -> Bool {

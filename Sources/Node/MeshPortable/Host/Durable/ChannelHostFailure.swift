@@ -58,6 +58,12 @@ extension ChannelHostFailure {
                 + "for the open one, first run \"mesh channel join --open\"")
     }
 
+    package static func closedElsewhere(_ name: Bytes) -> Self {
+        .creatorOmitted(
+            "nothing was done: another node has a closed channel \"\(name)\", which needs --creator and a role; to "
+                + "create an open channel of that name, run \"mesh channel join FOLDER \(name) --open\" first")
+    }
+
     private static func forbidden(_ text: String) -> Self { .accessDenied("access denied: " + text) }
 
     static func notMember(of channel: ClosedChannelName) -> Self {

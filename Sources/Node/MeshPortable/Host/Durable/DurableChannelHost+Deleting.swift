@@ -59,11 +59,11 @@ extension DurableChannelHost {
 
     /// Returns whether a peer means the same channel as this node, after telling whichever has missed a deletion.
     mutating func isCurrent(_ name: Bytes, generation: UInt64, of peer: NodeID, at now: ClockReading) -> Bool {
-        if generation > context.names[name], listingFailure == nil, mayDelete(name, peer) {
+        if generation > context.names[name], listingFailure == nil, peer == id || mayDelete(name, peer) {
             do throws(Failure) { try erase(name, generation: generation, telling: [peer], at: now) } catch {
                 context.report(.failed, subject: name.description, "channel \(name) is not deleted yet: \(error)")
             }
-        } else if generation < context.names[name], !isGuest(peer) {
+        } else if generation < context.names[name], peer != id, !isGuest(peer) {
             let envelopes: [ChannelEnvelope] = platform.memberships.announcement(of: [name], to: peer)
             context.send(envelopes)
         }

@@ -99,11 +99,7 @@ extension DurableChannelHost {
 
     /// Refuses to create an open channel by an edit that may be meant for a closed one, in which this node has no role.
     private func checkIsNoOthersClosedChannel(_ name: Bytes) throws(Failure) {
-        let table: MembershipTable<Platform.Keys> = platform.memberships
-        guard table.names.hasClosedChannel(named: name), table.records.all(of: name).isEmpty else { return }
-        throw .creatorOmitted(
-            "nothing was written: another node has a closed channel \"\(name)\", which needs --creator and a role; to "
-                + "create an open channel of that name, run \"mesh channel join FOLDER \(name) --open\" first")
+        if platform.memberships.isOnlyClosedChannel(name) { throw .closedElsewhere(name) }
     }
 
     func hasFiles(_ name: Bytes) -> Bool { read(name) { $0.hasFiles } == true }

@@ -5,6 +5,8 @@ extension Channel {
         public struct Entry: Sendable {
             let dot: Dot
             let version: TotalOrderKey
+            /// When the entry was made: its ``time``, or its author's if another clock has moved that by over a minute.
+            public let date: Stamp
             public internal(set) var value: Bytes
             /// The number of entries that had arrived on this node before this one; 0 if it was loaded with them.
             var arrival: Int = 0
@@ -31,7 +33,8 @@ extension Channel {
 
         /// - Complexity: O(1) for an entry that is later than all others.
         mutating func append(_ value: Bytes, _ context: OperationContext) {
-            let entry = Entry(dot: context.dot, version: context.version, value: value, arrival: arrivalCount)
+            let entry = Entry(
+                dot: context.dot, version: context.version, date: context.date, value: value, arrival: arrivalCount)
             if let last = entries.last, context.version < last.version {
                 entries.insert(entry, at: entries.lowerBound { $0.version < context.version })
             } else {

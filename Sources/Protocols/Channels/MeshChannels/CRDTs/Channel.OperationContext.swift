@@ -5,5 +5,6 @@ extension Channel {
         var index: Int
         var dot: Dot
         var version: TotalOrderKey
+        var date: Stamp = .zero
     }
 }

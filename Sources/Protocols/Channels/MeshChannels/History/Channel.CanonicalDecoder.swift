@@ -112,7 +112,9 @@ extension Channel {
             }
             for _ in 0..<(try reader.count(each: 3, limit: Int(Int32.max))) {
                 let dot = try dot()
-                content.log.entries.append(Log.Entry(dot: dot, version: graph.version(of: dot), value: try bytes()))
+                let version: TotalOrderKey = graph.version(of: dot)
+                let date: Stamp = graph.index(of: version.hash).map { graph.vertices[$0].date } ?? version.stamp
+                content.log.entries.append(Log.Entry(dot: dot, version: version, date: date, value: try bytes()))
             }
             var text: [List<UInt8>.DecodedRun] = []
             for _ in 0..<(try reader.count(each: 4, limit: Int(Int32.max))) {

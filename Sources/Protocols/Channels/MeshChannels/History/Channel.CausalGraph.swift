@@ -14,6 +14,10 @@ extension Channel {
             let stamp: Stamp
             /// The time on the author's clock; zero if it is unknown.
             let time: Stamp
+            /// The author's time if the stamp is far later, and so shows a wrong clock among the dependencies.
+            var date: Stamp {
+                time != .zero && time.advanced(by: HybridLogicalClock.defaultDriftLimit) < stamp ? time : stamp
+            }
             let branch: Int32
             /// The offset of the batch's vector clock in ``clocks``, and its length.
             fileprivate let clock: Int32

@@ -155,7 +155,8 @@ extension Channel {
                     let version = TotalOrderKey(
                         stamp: vertex.stamp, author: batch.author, number: number, hash: batch.hash)
                     let context = OperationContext(
-                        index: index, dot: Dot(branch: vertex.branch, number: number), version: version)
+                        index: index, dot: Dot(branch: vertex.branch, number: number), version: version,
+                        date: vertex.date)
                     contents[operation.stream, default: Content()].apply(change, context, graph)
                 }
                 number += UInt32(operation.change.count)

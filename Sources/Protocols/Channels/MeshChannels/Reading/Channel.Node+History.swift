@@ -50,7 +50,8 @@ extension Channel.Node {
                 guard let action = batch.action(of: change, number: key.number, pieces, isErased) else { continue }
                 found.append(
                     Channel.Revision(
-                        id: Channel.EntryID(key), time: time, stream: operation.stream, keys: keys, action: action))
+                        id: Channel.EntryID(key), time: time, date: date(of: batch), stream: operation.stream,
+                        keys: keys, action: action))
             }
         }
         return found
@@ -63,21 +64,34 @@ extension Channel.Node {
     ///
     /// - Complexity: O(all batches).
     public func content(of stream: Bytes, at time: Instant) -> Channel.Content? {
-        rewound(to: time, for: stream).map { $0.content(of: stream) ?? Channel.Content() }
+        content(of: stream, at: time, now: .distantFuture)
+    }
+
+    package func content(of stream: Bytes, at time: Instant, now: Instant) -> Channel.Content? {
+        rewound(to: time, for: stream, now: now).map { $0.content(of: stream) ?? Channel.Content() }
+    }
+
+    private func date(of batch: Channel.Batch) -> Channel.Stamp {
+        replica.graph.index(of: batch.hash).map { replica.graph.vertices[$0].date } ?? batch.time
     }
 
     /// Returns a copy from which one stream can be read as of an earlier time; see ``content(of:at:)``.
     ///
-    /// - Parameter isRead: Whether the reader sees a CRDT under the keys of some maps.
+    /// - Parameters:
+    ///   - now: The reader's time. An edit with a later stamp builds on a wrong clock, and counts from its date.
+    ///   - isRead: Whether the reader sees a CRDT under the keys of some maps.
     package func rewound(
-        to time: Instant, for stream: Bytes,
+        to time: Instant, for stream: Bytes, now: Instant = .distantFuture,
         reading isRead: (_ keys: [Bytes], Channel.ErasableType) -> Bool = { _, _ in true }
     ) -> Channel.Node? {
         let end: Channel.Stamp = Channel.Stamp(milliseconds: Channel.Stamp(wall: time).milliseconds, counter: .max)
         var past: Channel.Replica = baseReplica
+        let present: Channel.Stamp = max(end, Channel.Stamp(wall: now))
         guard !past.graph.vertices.contains(where: { $0.stamp > end }) else { return nil }
         let compacted: [Channel.Batch] = compactedBatches
-        let batches: [Channel.Batch] = timeline(from: compacted).prefix { $0.time <= end }.map { $0.batch }
+        let all: [(batch: Channel.Batch, time: Channel.Stamp)] = timeline(from: compacted)
+        let last: Int? = all.lastIndex { ($0.time > present ? date(of: $0.batch) : $0.time) <= end }
+        let batches: [Channel.Batch] = all.prefix(last.map { $0 + 1 } ?? 0).map { $0.batch }
         for batch in batches { _ = past.add(batch) }
         let pieces: [Bytes] = past.contents[stream]?.pieceStreams(under: [], isRead) ?? []
         let (live, erasure) = (Channel.LiveValues(of: past, hasAllTypes: true), Channel.ErasedValues(by: compacted))

@@ -63,7 +63,8 @@ extension Channel.Register {
     /// The concurrent values as they are stored, with their authors and IDs, in the order of ``values``.
     package var storedEntries: [Channel.Log.Entry] {
         writes.filter { $0.mayShow }.map {
-            Channel.Log.Entry(dot: $0.entry.dot, version: $0.entry.version, value: $0.value)
+            Channel.Log.Entry(
+                dot: $0.entry.dot, version: $0.entry.version, date: $0.entry.version.stamp, value: $0.value)
         }
     }
 }

@@ -31,6 +31,8 @@ extension Channel {
         public let id: EntryID
         /// The time on the author's clock, or just after that of an edit that the author had seen.
         public let time: Stamp
+        /// When the edit was made: its ``time``, or its author's if another clock has moved that by over a minute.
+        public let date: Stamp
         public let stream: Bytes
         /// The keys of the maps around the CRDT, outermost first.
         public let keys: [Bytes]

@@ -167,7 +167,9 @@ extension Channel.Log {
         let before = entries.count
         for entry in other.entries {
             let dot = union.local(entry.dot)
-            if union.isNew(dot) { entries.append(Entry(dot: dot, version: entry.version, value: entry.value)) }
+            if union.isNew(dot) {
+                entries.append(Entry(dot: dot, version: entry.version, date: entry.date, value: entry.value))
+            }
         }
         if before > 0, entries.count > before { entries.sort { $0.version < $1.version } }
     }
