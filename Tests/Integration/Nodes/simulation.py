@@ -119,7 +119,7 @@ def with_faults(plan: Plan, simulator: str, files: pathlib.Path) -> Plan:
     lines = plan["timeline"]
     if plan["rounds"]:
         command = [simulator, "fuzz", "--effective", "--explore", "once"]
-        plain = plan | {"hosts": plan["size"], "preempts": False}
+        plain = plan | {"hosts": plan["size"], "preempts": False, "wrong_clock": None}
         status, output = invoke(command, plain, files, FAULT_MODEL.format(**plan))
         if status or len(lines := timeline(output)) != len(plan["timeline"]) + plan["rounds"]:
             raise RuntimeError(f"expected one fault in each round: {output}")
