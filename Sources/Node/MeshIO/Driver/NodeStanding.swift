@@ -10,6 +10,7 @@ package final class NodeStanding: Sendable {
         /// `false` for a transport that compares no clocks.
         var needsComparison: Bool = false
         var hasLostData: Bool = false
+        var hasForgottenPeers: Bool = false
         var writeRefusal: String?
     }
 
@@ -32,6 +33,12 @@ package final class NodeStanding: Sendable {
         set { state.withLock { $0.hasLostData = newValue } }
     }
 
+    /// Whether the log was emptied, and no peer has been reached since.
+    var hasForgottenPeers: Bool {
+        get { state.withLock { $0.hasForgottenPeers } }
+        set { state.withLock { $0.hasForgottenPeers = newValue } }
+    }
+
     /// - Parameter isAlone: Whether there is no other member, so that the node's own clock must do.
     func doubts(isAlone: Bool) -> HostDoubts {
         let now: ClockReading = SystemClock.now
@@ -50,6 +57,9 @@ package final class NodeStanding: Sendable {
 
     /// The latest time that a majority of the clocks has reached, by which data expires and edits are dated.
     package var cautiousNow: ClockReading { corrected(by: \.cautiousCorrection) }
+
+    /// Whether another node's clock has been compared with this one.
+    package var isDateConfirmed: Bool { !doubts(isAlone: false).date }
 
     private func corrected(by correction: (ClockComparison.Verdict) -> Interval) -> ClockReading {
         let now: ClockReading = SystemClock.now

@@ -18,7 +18,7 @@ protocol SavedRecord: WireCodable, Sendable {
     /// Returns the copies in a log.
     static func copies(in stable: Machine.Stable) -> [Self]
     /// Merges the copies of one record; `nil` if nothing remains of it.
-    static func latest(of copies: [Self]) -> Self?
+    static func latest(of copies: [Self], at now: Instant) -> Self?
 
     func listed(at now: Instant) -> ListedCopy
     func isAuthentic(_ perform: (Cryptography.Operation) -> Result<Bytes, Cryptography.Failure>) -> Bool
@@ -41,9 +41,6 @@ extension DHT.Record: SavedRecord {
         return records
     }
 
-    /// No clock decides that a value is left out; the restored nodes let it expire.
-    static func latest(of copies: [DHT.Record]) -> DHT.Record? { latest(of: copies, at: .zero) }
-
     func listed(at now: Instant) -> ListedCopy {
         ListedCopy(
             id: key.location, version: Hash256(hashing: signature.storage + [value == nil ? 0 : 1]),
@@ -63,6 +60,8 @@ extension Vault.Object: SavedRecord {
     static func copies(of ids: [Hash256]?, in machine: Vault.Node) -> [Vault.Object] { machine.copies(of: ids) }
 
     static func copies(in stable: Vault.Stable) -> [Vault.Object] { stable.objects.values }
+
+    static func latest(of copies: [Vault.Object], at now: Instant) -> Vault.Object? { latest(of: copies) }
 
     func listed(at now: Instant) -> ListedCopy {
         ListedCopy(
@@ -134,7 +133,11 @@ extension SavedRecord {
                 let isAuthentic = copies?.allSatisfy { $0.isAuthentic(provider.perform) } == true
                 collector.receive(isAuthentic ? copies?.map { ($0.listed(at: now), $0) } : nil)
             case .save(let copies):
-                if let item = latest(of: copies)?.item(at: now, &missing) { try await sink(item) }
+                // A value is left out as expired only if a second clock agrees.
+                let isConfirmed: Bool = mesh.configuration.standing.isDateConfirmed
+                if let item = latest(of: copies, at: isConfirmed ? now : .zero)?.item(at: now, &missing) {
+                    try await sink(item)
+                }
             }
         }
         for item in missing.items { try await sink(item) }
@@ -172,7 +175,8 @@ extension SavedRecord {
         let now = SystemClock.now.wall
         var missing = DHT.MissingValues()
         for copy in copies(in: stable) {
-            if let item = latest(of: [copy])?.item(at: now, &missing) { try await sink(item) }
+            // No other clock can confirm that a value has expired.
+            if let item = latest(of: [copy], at: .zero)?.item(at: now, &missing) { try await sink(item) }
         }
         for item in missing.items { try await sink(item) }
     }
