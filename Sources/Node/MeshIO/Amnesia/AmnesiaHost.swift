@@ -16,6 +16,7 @@ package final class AmnesiaHost: @unchecked Sendable {
     }
 
     let folder: String
+    private let hasMarkers: Bool
     var state: AmnesiaGuard
     var problems: ProblemRegistry = ProblemRegistry()
     /// The open link of each peer.
@@ -39,6 +40,7 @@ package final class AmnesiaHost: @unchecked Sendable {
         history.addStart(number: .random(in: 1 ... .max), isFirst: isFirst)
         do { try history.save(in: folder) } catch { throw .storage(error) }
         self.folder = folder
+        hasMarkers = StartMarkers(besideLog: folder)?.hasSettings == true
         state = AmnesiaGuard(history)
     }
 
@@ -56,6 +58,9 @@ package final class AmnesiaHost: @unchecked Sendable {
         #endif
         state.watch(settings, foundingID: .random(in: 2 ... .max))
     }
+
+    /// An embedded node may have no way to mark its first start, so only a node's folder counts.
+    var hasForgottenPeers: Bool { hasMarkers && inPlace { $0.exchange.history.hasForgottenPeers } }
 
     var clusterID: UInt64 { state.exchange.history.clusterID }
 

@@ -28,6 +28,9 @@ package struct StartMarkers {
         return TextFile.Lines(settings).contains { $0.starts(with: Self.foundedPrefix.utf8) }
     }
 
+    /// Whether a command has created the folder, and so has marked the first start.
+    var hasSettings: Bool { (try? WholeFile.read("\(nodeFolder)/settings")) != nil }
+
     /// Whether the node has never run.
     var isNew: Bool {
         var status = stat()

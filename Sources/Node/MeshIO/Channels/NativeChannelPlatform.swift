@@ -47,6 +47,8 @@ package struct NativeChannelPlatform: ChannelPlatform {
 
     package func checkpointKey(of name: Bytes) -> PublicKey? { host.configuration.checkpointKey(of: name) }
 
+    package var hasForgottenPeers: Bool { host.configuration.standing.hasForgottenPeers }
+
     package func isWatched(_ name: Bytes) -> Bool { host.watchers.isWatched(name) }
 
     package func sign(_ message: [UInt8]) -> [UInt8]? { identity?.sign(message) }

@@ -49,6 +49,7 @@ where Log.Stable == MeshNode.Stable {
     ) {
         standing = services.configuration.standing
         standing.writeRefusal = restart.amnesiaGuard?.writeRefusal(at: .zero)
+        standing.hasForgottenPeers = restart.amnesiaGuard?.hasForgottenPeers == true
         // From here on, requests are queued for the first iteration.
         mailbox.open(transport.alarm)
         channels.open { mailbox.post(.sendEnvelopes($0)) }
@@ -256,6 +257,7 @@ where Log.Stable == MeshNode.Stable {
         let refusal: String? =
             vote == .member ? restart.amnesiaGuard?.writeRefusal(at: now.elapsed) : BFTHost.removedText
         if exchange(&handler.tracker.writeRefusal, with: refusal) != refusal { standing.writeRefusal = refusal }
+        standing.hasForgottenPeers = restart.amnesiaGuard?.hasForgottenPeers == true
         let problem: String? = standing.clockProblem
         guard exchange(&handler.tracker.datedWriteRefusal, with: problem) != problem else { return }
         guard let problem else { return handler.notifier.problems.clear(.clockWrong) }

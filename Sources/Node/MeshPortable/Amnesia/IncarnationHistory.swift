@@ -62,6 +62,9 @@ package struct IncarnationHistory: Sendable {
     /// Whether the file is outdated; the host clears it after a save.
     package var hasChanged: Bool = false
 
+    /// Whether the node has run before, yet knows of no peer, as after the loss of its log.
+    package var hasForgottenPeers: Bool { !isNew && last.isEmpty }
+
     /// Creates the history of a folder without the file.
     package init(owner: NodeID) { self.owner = owner }
 

@@ -81,6 +81,17 @@ struct SafeDefaultsTests {
         for line in ["channel join c plans --open", "channel append c plans log public"] { try run(line) }
     }
 
+    @Test("A forgotten --creator publishes nothing on a node that has lost its log and reaches no peer")
+    func closedChannelAfterLoss() throws {
+        for line in ["channel create a plans", "sync a"] { try run(line) }
+        for node in ["a", "b", "c"] { nodes.kill(node) }
+        try FileManager.default.removeItem(atPath: nodes.path("a/log"))
+        try nodes.start("a")
+        #expect(nodes.eventually { channels(of: "a") == [] })
+        #expect(try run("channel append a plans log secret", status: 2).contains("closed channel"))
+        for line in ["channel join a notes --open", "channel append a notes log public"] { try run(line) }
+    }
+
     @Test("A document has one list of members, and is deleted on all of them")
     func document() throws {
         for line in ["vault create a team", "channel add a team reader c", "vault append a team first"] {

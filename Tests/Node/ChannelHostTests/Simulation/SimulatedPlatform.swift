@@ -90,6 +90,7 @@ struct SimulatedPlatform: ChannelPlatform, Sendable {
     }
 
     func checkpointKey(of name: Bytes) -> PublicKey? { checkpointAuthor }
+    var hasForgottenPeers: Bool { false }
     func isWatched(_ name: Bytes) -> Bool { false }
     func sign(_ message: [UInt8]) -> [UInt8]? { keys.sign(message) }
 

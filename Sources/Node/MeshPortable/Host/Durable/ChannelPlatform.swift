@@ -12,6 +12,8 @@ package protocol ChannelPlatform {
 
     /// The time, which advances while files are read and written.
     var now: ClockReading { get }
+    /// Whether the node has lost its files, and has reached no peer since.
+    var hasForgottenPeers: Bool { get }
 
     func settings(ofChannel name: Bytes) -> Channel.Settings
     /// The key of the channel's checkpoint author, if the settings name one.

@@ -100,6 +100,12 @@ extension DurableChannelHost {
     /// Refuses to create an open channel by an edit that may be meant for a closed one, in which this node has no role.
     private func checkIsNoOthersClosedChannel(_ name: Bytes) throws(Failure) {
         if platform.memberships.isOnlyClosedChannel(name) { throw .closedElsewhere(name) }
+        guard platform.hasForgottenPeers, peers.linked.isEmpty, peers.links.cluster.contains(where: { $0 != id }) else {
+            return
+        }
+        throw .creatorOmitted(
+            "nothing was done: this node has lost its log and has reached no peer since, so \"\(name)\" may be a closed "
+                + "channel; start a peer, or for an open channel run \"mesh channel join FOLDER \(name) --open\" first")
     }
 
     func hasFiles(_ name: Bytes) -> Bool { read(name) { $0.hasFiles } == true }
