@@ -104,8 +104,9 @@ extension DurableChannelHost {
             return
         }
         throw .creatorOmitted(
-            "nothing was done: this node has lost its log and has reached no peer since, so \"\(name)\" may be a closed "
-                + "channel; start a peer, or for an open channel run \"mesh channel join FOLDER \(name) --open\" first")
+            "nothing was done: this node has lost its log and has reached no peer since, so \"\(name)\" may be a "
+                + "closed channel; start a peer, or for an open channel run "
+                + "\"mesh channel join FOLDER \(name) --open\" first")
     }
 
     func hasFiles(_ name: Bytes) -> Bool { read(name) { $0.hasFiles } == true }
