@@ -65,6 +65,8 @@ struct ChannelLossTests {
         let refused = try nodes.mesh("channel", "append", "a", "secret", "s", "second", "--creator", "a")
         #expect(refused.status == 2 && refused.error.contains("has no closed channel"), "\(refused.error)")
         #expect(try nodes.mesh("channel", "list", "a").output.isEmpty)
+        #expect(try nodes.mesh("channel", "append", "a", "other", "s", "first").status == 2)
+        #expect(try nodes.mesh("channel", "join", "a", "other", "--open").status == 0)
         #expect(try nodes.mesh("channel", "append", "a", "other", "s", "first").status == 0)
 
         try nodes.start("c")
