@@ -86,6 +86,10 @@ class Documents(Channels):
             return "" if response.status in (200, 404) else unsettled(self.cluster) or reason
 
         def remainder() -> str:
+            # The old release neither spreads nor follows a deletion, so its operator deletes each copy.
+            for node in self.cluster.members if self.cluster.plan["old"] else []:
+                if node is not owner and node.call("DELETE", channel.path).status == 409:
+                    node.call("DELETE", channel.path + ("&force" if "?" in channel.path else "?force"))
             listed = {node.name: node.call("GET", "/channels").json() or [] for node in self.cluster.members}
             kept = [name for name, names in listed.items() if any(each.endswith(f"/{channel.name}") for each in names)]
             return (unsettled(self.cluster) or f"{kept} still have {channel.name}") if kept else ""
