@@ -22,7 +22,7 @@ package struct BroadcastTally: Sendable {
     }
 
     /// The time without an arrival after which a repair counts as over.
-    private static var patience: Interval { .seconds(3) }
+    private static var gapTimeout: Interval { .seconds(3) }
     /// A sender is forgotten after so many broadcasts without a count, which needs a link.
     private static var arrivalLimit: Int { 1 << 20 }
     /// How often a new count is sent, because an overlay may drop it.
@@ -59,7 +59,7 @@ package struct BroadcastTally: Sendable {
         guard count < Self.arrivalLimit else { return forget(id.origin) }
         senders[id.origin]?.arrived.append(id.number)
         guard let awaited = senders[id.origin]?.awaited, Self.includes(awaited.count, id.number) else { return }
-        senders[id.origin]?.awaited?.time = now + Self.patience
+        senders[id.origin]?.awaited?.time = now + Self.gapTimeout
     }
 
     package mutating func forget(_ node: NodeID) { senders[node] = nil }
@@ -68,7 +68,7 @@ package struct BroadcastTally: Sendable {
         // What a node has sent before the first contact was not meant for this one.
         var sender: Sender = senders.removeValue(forKey: node) ?? Sender(settled: count, latest: count)
         sender.latest = count
-        if sender.awaited == nil, count != sender.settled { sender.awaited = (count, now + Self.patience) }
+        if sender.awaited == nil, count != sender.settled { sender.awaited = (count, now + Self.gapTimeout) }
         if let time = sender.awaited?.time { comparisonTime = min(comparisonTime ?? time, time) }
         senders[node] = sender
     }
@@ -86,7 +86,7 @@ package struct BroadcastTally: Sendable {
             senders[node] = Sender(
                 settled: count,
                 arrived: old.arrived.filter { !Self.includes(count, $0) && !Self.includes(old.settled, $0) },
-                awaited: old.latest == count ? nil : (old.latest, now + Self.patience), latest: old.latest)
+                awaited: old.latest == count ? nil : (old.latest, now + Self.gapTimeout), latest: old.latest)
         }
         comparisonTime = senders.values.compactMap { $0.awaited?.time }.min()
         return gaps

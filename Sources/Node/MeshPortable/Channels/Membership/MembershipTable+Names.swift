@@ -2,7 +2,7 @@ import MeshCore
 
 /// Exchanging ``ChannelNames``, on the way that the records take, so that a deletion never arrives after them.
 extension MembershipTable {
-    /// A peer's word on the generation of a name, or this node's own, which the host has yet to judge.
+    /// The generation of a name as a peer or an own record reports it; the host has not checked it yet.
     struct Claim: Sendable {
         let name: Bytes
         let generation: UInt64
